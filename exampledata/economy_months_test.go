@@ -20,7 +20,7 @@ func mustMonths(t *testing.T, w World, size Size, s Series) []Month {
 	return months
 }
 
-func TestRelationsLast(t *testing.T) {
+func TestPaymentRelationsPersistAcrossMonths(t *testing.T) {
 	months := mustMonths(t, World{}, Size{3, 1000, 1}, Series{Months: 2})
 	pairs := func(m Month, kind string) (list []string) {
 		for line := range strings.Lines(string(m.Folders[0].Transactions)) {

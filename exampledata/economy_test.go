@@ -54,7 +54,7 @@ func TestSeedsGiveTheSameData(t *testing.T) {
 
 // An interbank payment appears in both banks' files, and every account is listed by its bank. Cash
 // deposits appear as transactions only after period 0, whose cash is in the accounts file.
-func TestFilesFitTogether(t *testing.T) {
+func TestGeneratedFilesAreConsistent(t *testing.T) {
 	folders := mustFolders(t, mustGenerate(t, World{}, Size{3, 2000, 1}), 4)
 	accounts, between := make(map[string]bool), make(map[string]int)
 	for _, f := range folders {
@@ -160,7 +160,7 @@ func TestOneBank(t *testing.T) {
 	}
 }
 
-func TestRefuses(t *testing.T) {
+func TestInvalidSizeOrPeriodsRejected(t *testing.T) {
 	for want, size := range map[string]Size{
 		"a labelled network needs at least 100 accounts, got 99": {3, 99, 1},
 		"banks must be between 3 and 31, got 2":                  {2, 100, 1},
@@ -174,7 +174,7 @@ func TestRefuses(t *testing.T) {
 	}
 }
 
-func TestDraws(t *testing.T) {
+func TestDistributions(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	h, below := longTail{0, 1000, 2000, 9000}, make([]int, 3)
 	for range 10_000 {

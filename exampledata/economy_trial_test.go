@@ -12,7 +12,7 @@ import (
 )
 
 // No account in the trial data has a negative balance at the end of any day.
-func TestTrialMonthAddsUp(t *testing.T) {
+func TestTrialMonthHasNoOverdrafts(t *testing.T) {
 	for _, f := range exampledata.TrialMonth("2027-02").Folders {
 		rows, err := csv.NewReader(bytes.NewReader(f.Transactions)).ReadAll()
 		if err != nil || len(rows) < 1000 {

@@ -44,7 +44,7 @@ func propagate(ledgers []*ledger.Ledger) []plain.Result {
 	return plain.Propagate(ledgers, []float64{0.8, 0.8, 0.8}, storyPeriods)
 }
 
-func TestEmbeddedFilesAreWhatTheGeneratorMakes(t *testing.T) {
+func TestEmbeddedFilesMatchGenerator(t *testing.T) {
 	want := make(map[string][]byte)
 	folders := Story()
 	for i, r := range propagate(readAll(t, folders)) {
@@ -83,7 +83,7 @@ func TestEmbeddedFilesAreWhatTheGeneratorMakes(t *testing.T) {
 	}
 }
 
-func TestFoldersAreTheStory(t *testing.T) {
+func TestFoldersMatchStory(t *testing.T) {
 	equal := func(a, b Folder) bool {
 		return a.Bank == b.Bank && bytes.Equal(a.Accounts, b.Accounts) && bytes.Equal(a.Transactions, b.Transactions)
 	}
@@ -92,7 +92,7 @@ func TestFoldersAreTheStory(t *testing.T) {
 	}
 }
 
-func TestTheStoryHasItsSize(t *testing.T) {
+func TestStorySize(t *testing.T) {
 	for _, l := range readAll(t, Story()) {
 		if len(l.Accounts) != storyAccounts || l.Periods() != storyPeriods {
 			t.Errorf("%s: %d accounts, %d periods", l.Bank, len(l.Accounts), l.Periods())
@@ -105,7 +105,7 @@ func TestTheStoryHasItsSize(t *testing.T) {
 
 // Initially the mule is the only suspicious account in the laundering cycle. Propagation must give
 // the cycle's other accounts the largest score increases at their banks.
-func TestTheCircleStandsOut(t *testing.T) {
+func TestLaunderingCycleStandsOut(t *testing.T) {
 	stages := cycle()
 	for i, r := range propagate(readAll(t, Story())) {
 		slices.SortFunc(r.Scores, func(a, b ledger.Score) int { return cmp.Compare(b.Final-b.Initial, a.Final-a.Initial) })

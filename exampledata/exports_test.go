@@ -60,7 +60,7 @@ type transfer struct {
 }
 
 // bookedAt returns the date and amount of p as seen by bank, and whether bank booked p at all.
-func (p transfer) at(bank string) (date time.Time, cents int, booked bool) {
+func (p transfer) bookedAt(bank string) (date time.Time, cents int, booked bool) {
 	if p.from.bank == bank {
 		return p.sent, p.cents, true
 	}
@@ -132,7 +132,7 @@ func aliceExport(all []transfer) []byte {
 		case p.rejected:
 			status = "rejected"
 		}
-		if date, cents, ok := p.at("alice"); ok {
+		if date, cents, ok := p.bookedAt("alice"); ok {
 			text = fmt.Appendf(text, "%s,%s,%s,%s,%s,%.2f,EUR,%s,%s\n", date.Format("02-Jan-2006"),
 				p.from.iban(), p.from.bic(), p.to.iban(), branch.Replace(p.to.bic()), float64(cents)/100, kind, status)
 		}
@@ -172,7 +172,7 @@ type warehouseRow struct {
 
 func charlieExport(all []transfer) (rows []warehouseRow) {
 	for _, p := range all {
-		if date, cents, ok := p.at("charlie"); ok {
+		if date, cents, ok := p.bookedAt("charlie"); ok {
 			rows = append(rows, warehouseRow{
 				// Nightly batch: 23:30 UTC on the previous day is already date in Amsterdam.
 				date.Add(-30 * time.Minute).UnixMicro(),
@@ -184,7 +184,7 @@ func charlieExport(all []transfer) (rows []warehouseRow) {
 	return rows
 }
 
-func TestExportsAreWhatTheGeneratorMakes(t *testing.T) {
+func TestExportsMatchGenerator(t *testing.T) {
 	all := transfers(t)
 	checkExports(t, "export", "Umsätze aller Konten, 26.09.2026 bis 05.01.2027\n\n", all)
 	for month := time.October; month <= time.December; month++ {

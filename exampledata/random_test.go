@@ -29,7 +29,7 @@ func rows(data []byte) [][]string {
 	return rows[1:]
 }
 
-func TestRandomHasTheSizeAsked(t *testing.T) {
+func TestRandomHasRequestedSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Config{
 			Banks:        rapid.IntRange(3, 31).Draw(t, "banks"),
@@ -141,7 +141,7 @@ func TestBankNames(t *testing.T) {
 	}
 }
 
-func TestConfigRefuses(t *testing.T) {
+func TestInvalidConfigRejected(t *testing.T) {
 	good := Config{Banks: 3, Accounts: 3, Transactions: 0, Periods: 1}
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)

@@ -17,8 +17,8 @@ import (
 // bytes and sends a copy to itself. A message that starts with 255 is invalid. The result is the
 // party's inbox.
 type ballot struct {
-	members int
-	next    *int // counts calls to Next, if non-nil
+	members   int
+	nextCalls *int // counts calls to Next, if non-nil
 }
 
 type ballotResult struct {
@@ -51,8 +51,8 @@ func (r *ballot) Verify(message party.Message, data []byte) error {
 }
 
 func (r *ballot) Next(in party.Inbox) (party.Round, error) {
-	if r.next != nil {
-		*r.next++
+	if r.nextCalls != nil {
+		*r.nextCalls++
 	}
 	return &ballotResult{Inbox: in}, nil
 }
@@ -91,7 +91,7 @@ func (w ballotWorld) readers(t *testing.T, members ...int) []*partytest.Reader {
 
 // sendForged writes member i's parts and head, substituting record for its broadcast. If later is
 // set, record is not written until the returned function is called.
-func (w ballotWorld) wrong(t *testing.T, i int, record []byte, later bool) func() {
+func (w ballotWorld) sendForged(t *testing.T, i int, record []byte, later bool) func() {
 	t.Helper()
 	var refs []schema.Ref
 	for effect, err := range w.reader(t, i).Machine.Ready() {
@@ -155,17 +155,17 @@ func (w ballotWorld) check(t *testing.T, what, want string, readers ...*partytes
 }
 
 // encodePart returns a part record that holds data as four-byte elements.
-func good(data ...byte) []byte { return schema.Encode(schema.PartBody{Width: 4, Data: data}) }
+func encodePart(data ...byte) []byte { return schema.Encode(schema.PartBody{Width: 4, Data: data}) }
 
 // TestInvalidBroadcasts checks that the other parties blame a member who signs an invalid
 // broadcast, and continue without that member.
-func TestWrongContents(t *testing.T) {
+func TestInvalidBroadcasts(t *testing.T) {
 	for what, record := range map[string][]byte{
 		"no part of a message": []byte("garbage"), "another width": schema.Encode(schema.PartBody{Width: 2, Data: []byte{1, 2}}),
-		"refused by Verify": good(255, 0, 0, 0), "too much": good(1, 0, 0, 0, 2, 0, 0, 0),
+		"refused by Verify": encodePart(255, 0, 0, 0), "too much": encodePart(1, 0, 0, 0, 2, 0, 0, 0),
 	} {
 		w := newBallot(t)
-		w.wrong(t, 4, record, false)
+		w.sendForged(t, 4, record, false)
 		w.check(t, what, "without 10000: [erin broke the protocol in risk.s.keygen.0.all.erin.head", w.readers(t, 0, 1, 2, 3, -1)...)
 	}
 }
@@ -175,9 +175,9 @@ func TestWrongContents(t *testing.T) {
 func TestTooManyFaults(t *testing.T) {
 	w := newBallot(t)
 	readers := w.readers(t, 0, 1, -1)
-	w.wrong(t, 4, []byte("garbage"), false)
-	w.wrong(t, 3, []byte("garbage"), false)
-	w.wrong(t, 2, []byte("garbage"), false)
+	w.sendForged(t, 4, []byte("garbage"), false)
+	w.sendForged(t, 3, []byte("garbage"), false)
+	w.sendForged(t, 2, []byte("garbage"), false)
 	run(t, readers...) // two votes are too few to decide the round
 	slot := headSlot(1, "charlie")
 	vote := schema.Head{Transcript: w.transcript(), Kind: schema.Vote}
@@ -197,7 +197,7 @@ func TestTooManyFaults(t *testing.T) {
 func TestPartIsNeverWritten(t *testing.T) {
 	w := newBallot(t)
 	readers := w.readers(t, 0, 1, 2, 3, -1)
-	w.wrong(t, 4, good(4, 0, 0, 0), true)
+	w.sendForged(t, 4, encodePart(4, 0, 0, 0), true)
 	run(t, readers...)
 	if waiting := readers[0].Machine.Waiting(); readers[0].Machine.Done() || len(waiting) == 0 {
 		t.Fatalf("waiting for %v", waiting)
@@ -220,7 +220,7 @@ func TestPartIsWrittenLate(t *testing.T) {
 		readers := w.readers(t, 0, 1, 2, -1)
 		dave := w.reader(t, 3)
 		w.sendHead(t, dave, 0)
-		write := w.wrong(t, 4, good(4, 0, 0, 0), true)
+		write := w.sendForged(t, 4, encodePart(4, 0, 0, 0), true)
 		for _, name := range []string{"dave", "erin"} {
 			slot := headSlot(1, name)
 			vote := schema.Head{Transcript: w.transcript(), Kind: schema.Vote}
@@ -325,7 +325,7 @@ func TestHeldResult(t *testing.T) {
 }
 
 // TestHoldNeedsMajority checks that Hold fails until the party has read messages from a majority.
-func TestHeldByTooFew(t *testing.T) {
+func TestHoldNeedsMajority(t *testing.T) {
 	w := newBallot(t)
 	alice, bob := w.reader(t, 0), w.reader(t, 1)
 	run(t, alice, bob)

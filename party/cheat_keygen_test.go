@@ -92,7 +92,7 @@ func (q *consortium) run(t *testing.T, c cheat) {
 	})
 }
 
-const nobody = "public data do not tell which"
+const unknownCulprit = "public data do not tell which"
 
 // TestCheatsOfKeygen covers the invalid messages a member can send during key generation with n = 3
 // and t = 1.
@@ -188,14 +188,14 @@ func publicCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 			named("integer 0 is out of range")},
 		{"moduli: one short", "party Machine.count 2", broadcast("moduli", shorter(field)),
 			named("elements, 32 to 32 are due")},
-		{"moduli: nothing", "party Machine.checkRefs 1", broadcast("moduli", nothing),
+		{"moduli: nothing", "party Machine.checkRefs 1", broadcast("moduli", omitMessage),
 			named("0 parts for all, 1 to 1 are due")},
 		{"moduli: N of another residue", "keygen moduli.open 2",
-			broadcast("moduli", mapFirst(field, shifted(form, 3, big.NewInt(1)))), unknown(nobody)},
+			broadcast("moduli", mapFirst(field, shifted(form, 3, big.NewInt(1)))), unknown(unknownCulprit)},
 		{"moduli: N of another size", "keygen moduli.open 2",
 			broadcast("moduli", mapFirst(field, shifted(form, 3, new(big.Int).Neg(large)))), unknown("bits instead of 256")},
 		{"biprime: wrong values in every attempt", "keygen search.Next 3", broadcast("biprime", mapAll(n, func(*big.Int) *big.Int { return big.NewInt(1) })),
-			unknown(nobody)},
+			unknown(unknownCulprit)},
 		{"biprime: v beyond every N", "keygen biprimality.values 1", broadcast("biprime", fill(0xff)),
 			named("value for candidate 0 is not below its modulus")},
 		{"biprime: v is 0", "keygen biprimality.checkUnits 1", broadcast("biprime", setFirst(n, new(big.Int))),
@@ -205,11 +205,11 @@ func publicCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 		{"confirm: v beyond N", "keygen biprimality.Verify 1", broadcast("confirm", fill(0xff)),
 			named("value for candidate 0 is not below its modulus")},
 		{"theta: N", "keygen theta.Verify 1", broadcast("theta", setFirst(n, key.N)), named("integer 0 is out of range")},
-		{"theta: off by one", "keygen theta.Next 2", broadcast("theta", mapFirst(n, plus(1))), unknown(nobody)},
-		{"theta.2: off by one", "keygen theta.Next 2", broadcast("theta.2", mapFirst(n, plus(1))), unknown(nobody)},
+		{"theta: off by one", "keygen theta.Next 2", broadcast("theta", mapFirst(n, plus(1))), unknown(unknownCulprit)},
+		{"theta.2: off by one", "keygen theta.Next 2", broadcast("theta.2", mapFirst(n, plus(1))), unknown(unknownCulprit)},
 		{"prove: 0", "keygen prove.Verify 1", broadcast("prove", fill(0)), named("not a unit modulo N")},
 		{"prove: N", "keygen prove.Verify 1", broadcast("prove", setFirst(n, key.N)), named("not a unit modulo N")},
-		{"prove: with another share", "keygen prove.Next 2", broadcast("prove", wrong), unknown(nobody)},
+		{"prove: with another share", "keygen prove.Next 2", broadcast("prove", wrong), unknown(unknownCulprit)},
 	}
 }
 
@@ -237,12 +237,12 @@ func TestCheatsOfFive(t *testing.T) {
 	wrong := mapFirst(32, func(x *big.Int) *big.Int { return x.Rsh(x, 1) })
 	q.run(t, cheat{"prove: two of five", "keygen prove.Next 2",
 		map[string]alteration{"alice": altering("prove", party.Everybody, wrong), "bob": altering("prove", party.Everybody, wrong)},
-		outcome{want: nobody}})
+		outcome{want: unknownCulprit}})
 }
 
 // TestNegatedVerificationKey checks that a verification key with the wrong sign is accepted. Such a
 // key derives from the correct share, and only some subsets of the parties could detect the sign.
-func TestSign(t *testing.T) {
+func TestNegatedVerificationKey(t *testing.T) {
 	q := newConsortium(t, 3, 1)
 	n := q.keys(t, replaytest.NewLog(t, q.roster))[0].Key.N
 	for _, name := range q.roster.Names() {

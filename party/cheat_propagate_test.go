@@ -89,7 +89,7 @@ func (b *banks) run(t *testing.T, c cheat) {
 func TestCheatsOfPropagate(t *testing.T) {
 	long.NoRace(t)
 	b := newBanks(t, 3, 1)
-	for _, c := range slices.Concat(cheatsOfAgree(b), notCiphertexts(b), cheatsOnScores(b), cheatsOnOpening(b)) {
+	for _, c := range slices.Concat(cheatsOfAgree(b), malformedElements(b), cheatsOnScores(b), cheatsOnOpening(b)) {
 		b.run(t, c)
 	}
 	b.manifest.FailOnMismatch = true
@@ -98,7 +98,7 @@ func TestCheatsOfPropagate(t *testing.T) {
 			return append(slices.Clone(tags[:64]), bytes.Repeat([]byte{0xff}, 32)...)
 		})),
 		outcome{victim: "alice", want: "the transactions with bob do not match: 2 agreed, 1 only here, 1 only there",
-			told: "do not match those of another bank"}})
+			abortReason: "do not match those of another bank"}})
 }
 
 func cheatsOfAgree(b *banks) []cheat {
@@ -136,13 +136,13 @@ func cheatsOfAgree(b *banks) []cheat {
 		{"agree: too many tags", "party Machine.count 2",
 			tags(func(data []byte) []byte { return slices.Concat(data, data) }), only("6 elements, 0 to 5 are due")},
 		{"agree: no announcement at all", "party Machine.checkRefs 1",
-			by("bob", altering("agree", party.Everybody, nothing)), named("0 parts for all, 1 to 1 are due")},
+			by("bob", altering("agree", party.Everybody, omitMessage)), named("0 parts for all, 1 to 1 are due")},
 	}
 }
 
 // malformedElements returns cases that send non-units, out-of-range values or the wrong number of
 // elements in place of valid ciphertexts or residues modulo N.
-func notCiphertexts(b *banks) []cheat {
+func malformedElements(b *banks) []cheat {
 	n := b.keys[0].Key.N
 	square := new(big.Int).Mul(n, n)
 	var rows []cheat
@@ -172,7 +172,7 @@ func notCiphertexts(b *banks) []cheat {
 		if round.count > 1 {
 			add("one short", "party Machine.count 2", shorter(round.width), fmt.Sprintf("%d elements, %s", round.count-1, due))
 		}
-		add("nothing", "party Machine.checkRefs 1", nothing, "0 parts for")
+		add("nothing", "party Machine.checkRefs 1", omitMessage, "0 parts for")
 	}
 	return rows
 }
@@ -185,7 +185,7 @@ func cheatsOnScores(b *banks) []cheat {
 	return []cheat{
 		{"scores: beyond 1", "propagate agreed.scoresOf 1", by("bob", altering("scores.0.0", 0, func(data []byte) []byte {
 			return slices.Concat(setFirst(64, two)(data[:64]), setFirst(64, two)(data[64:]))
-		})), outcome{victim: "alice", want: rows, told: told}},
+		})), outcome{victim: "alice", want: rows, abortReason: told}},
 	}
 }
 
@@ -211,6 +211,6 @@ func cheatsOnOpening(b *banks) []cheat {
 			return changed
 		}, "there is something behind its proof"),
 		row("one short", "party Machine.count 2", shorter(32), "elements, 6 to 6 are due"),
-		row("nothing", "party Machine.checkRefs 1", nothing, "0 parts for all, 1 to 1 are due"),
+		row("nothing", "party Machine.checkRefs 1", omitMessage, "0 parts for all, 1 to 1 are due"),
 	}
 }

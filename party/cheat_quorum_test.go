@@ -87,14 +87,14 @@ func TestCheatsWithQuorum(t *testing.T) {
 			errs := runErrors(honest...)
 			for i, r := range honest {
 				if c.vote.Before > 0 {
-					refusesHead(t, errs[i], slot, c.want, c.is)
+					checkHeadError(t, errs[i], slot, c.want, c.is)
 					continue
 				}
 				if errs[i] != nil || votes(t, r.Machine) != want {
 					t.Errorf("%q: %v", r.Machine.Self(), errs[i])
 					continue
 				}
-				refusesHead(t, r.Machine.Left()[0], slot, c.want, c.is)
+				checkHeadError(t, r.Machine.Left()[0], slot, c.want, c.is)
 			}
 		})
 	}

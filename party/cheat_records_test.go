@@ -27,14 +27,14 @@ type outgoing struct {
 
 // part holds an outgoing part's plaintext and, once sealed, its log record.
 type part struct {
-	to     string
-	plain  []byte
-	sealed func(plain []byte, slot schema.Slot) []byte // overrides normal sealing, if non-nil
-	record []byte
+	to       string
+	plain    []byte
+	sealFunc func(plain []byte, slot schema.Slot) []byte // overrides normal sealing, if non-nil
+	record   []byte
 }
 
 // editBody decodes the part's body, applies change and re-encodes it.
-func (s *part) body(change func(*schema.PartBody)) {
+func (s *part) editBody(change func(*schema.PartBody)) {
 	body, err := schema.Decode[schema.PartBody](s.plain, schema.MaxRecord)
 	if err != nil {
 		panic(err)
@@ -79,8 +79,8 @@ func (s *outgoing) seal() {
 		slot.To, slot.Part = m.to, schema.Part(counts[m.to])
 		counts[m.to]++
 		switch {
-		case m.sealed != nil:
-			m.record = m.sealed(m.plain, slot)
+		case m.sealFunc != nil:
+			m.record = m.sealFunc(m.plain, slot)
 		case m.to == schema.All:
 			m.record = m.plain
 		default:
@@ -152,7 +152,7 @@ func wrongBoxes() []recordCheat {
 	only := func(want string) outcome { return outcome{culprit: "bob", victim: "alice", want: want} }
 	boxed := func(box func(*outgoing, []byte, schema.Slot) []byte) func(*outgoing) {
 		return func(s *outgoing) {
-			s.to("alice").sealed = func(plain []byte, slot schema.Slot) []byte { return box(s, plain, slot) }
+			s.to("alice").sealFunc = func(plain []byte, slot schema.Slot) []byte { return box(s, plain, slot) }
 		}
 	}
 	const shut = "seal: box does not open"
@@ -199,7 +199,7 @@ func wrongBodies() []recordCheat {
 		v := outcome{culprit: "bob", victim: strings.TrimSuffix(to, schema.All)}
 		add := func(what, covers string, change func(*schema.PartBody), want string) {
 			v.want = want
-			rows = append(rows, recordCheat{what + " for " + to, covers, func(s *outgoing) { s.to(to).body(change) }, nil, v})
+			rows = append(rows, recordCheat{what + " for " + to, covers, func(s *outgoing) { s.to(to).editBody(change) }, nil, v})
 		}
 		add("width 8", "schema PartBody.Count 1", func(b *schema.PartBody) { b.Width = 8 }, "elements of 8 bytes instead of 4")
 		add("width 0", "schema PartBody.Count 1", func(b *schema.PartBody) { b.Width = 0 }, "elements of 0 bytes instead of 4")
@@ -365,7 +365,7 @@ func TestTwoHeads(t *testing.T) {
 	for i := range sides {
 		w := newWorld(t)
 		s := newOutgoing(t, w)
-		s.to(schema.All).body(func(b *schema.PartBody) { b.Data = []byte{byte(i), 0, 0, 0} })
+		s.to(schema.All).editBody(func(b *schema.PartBody) { b.Data = []byte{byte(i), 0, 0, 0} })
 		s.seal()
 		s.send()
 		sides[i] = w

@@ -29,24 +29,24 @@ func checkingFunctions() map[string][]string {
 // cannot trigger it, it is passed up from a function with its own rows, or another test covers it.
 func errorsWithoutRow() map[string]string {
 	const (
-		checked = "Verify has refused it before"
-		on      = "returned by a function that has rows"
-		own     = "see TestChangedInput"
-		stale   = "see TestStale"
-		lies    = "see TestLiesInProtocol6 in package propagate"
+		checked  = "Verify has refused it before"
+		passedUp = "returned by a function that has rows"
+		own      = "see TestChangedInput"
+		stale    = "see TestStale"
+		lies     = "see TestLiesInProtocol6 in package propagate"
 	)
 	return map[string]string{
-		"keygen search.Verify 1":             on,
-		"keygen search.Verify 2":             on,
-		"keygen search.Next 1":               on,
-		"keygen search.Next 2":               on,
+		"keygen search.Verify 1":             passedUp,
+		"keygen search.Verify 2":             passedUp,
+		"keygen search.Next 1":               passedUp,
+		"keygen search.Next 2":               passedUp,
 		"keygen sieve.Next 1":                checked,
 		"keygen reduce.Next 1":               checked,
 		"keygen candidates.Next 1":           checked,
 		"keygen moduli.Next 1":               checked,
-		"keygen moduli.Next 2":               on,
+		"keygen moduli.Next 2":               passedUp,
 		"keygen biprimality.Next 1":          checked,
-		"keygen biprimality.Next 2":          on,
+		"keygen biprimality.Next 2":          passedUp,
 		"keygen share.Next 1":                checked,
 		"keygen share.Next 2":                checked,
 		"keygen rescale.Next 1":              checked,
@@ -56,67 +56,67 @@ func errorsWithoutRow() map[string]string {
 		"keygen prove.Next 1":                checked,
 		"propagate agree.Next 1":             checked,
 		"propagate agree.Next 2":             own,
-		"propagate match.Verify 1":           on,
-		"propagate match.Next 1":             on,
-		"propagate match.Next 2":             on,
+		"propagate match.Verify 1":           passedUp,
+		"propagate match.Next 1":             passedUp,
+		"propagate match.Next 2":             passedUp,
 		"propagate accept.Next 1":            "Config.Validate has checked the parameters of the key",
-		"propagate ownKey.Next 1":            on,
+		"propagate ownKey.Next 1":            passedUp,
 		"propagate mask.Verify 1":            lies,
 		"propagate flags.Next 1":             lies,
 		"propagate release.Next 1":           "see TestLostShareGivesNoResult in package replaytest",
 		"propagate release.Next 2":           lies,
-		"propagate agree.Verify 1":           on,
-		"propagate setup.match 1":            on,
-		"propagate comparison.compare 1":     on,
+		"propagate agree.Verify 1":           passedUp,
+		"propagate setup.match 1":            passedUp,
+		"propagate comparison.compare 1":     passedUp,
 		"propagate agree.Next 3":             "a refusal, see TestPaddingIsRefused in package riskprop",
-		"propagate agree.Next 4":             on,
+		"propagate agree.Next 4":             passedUp,
 		"propagate agreed.checkPolicies 2":   "see TestMaxUnmatched and TestLyingTags in package propagate",
 		"propagate agreed.checkPolicies 3":   "the party's own data, see TestPolicies",
-		"propagate scores.Next 1":            on,
+		"propagate scores.Next 1":            passedUp,
 		"propagate final.Verify 1":           "the party's own message",
 		"propagate final.Next 1":             checked,
 		"propagate open.Verify 1":            "the party's own message",
 		"propagate open.Next 1":              checked,
 		"propagate open.Next 2":              checked,
-		"propagate open.Next 3":              on,
+		"propagate open.Next 3":              passedUp,
 		"propagate open.decrypt 1":           "only in a replay without the share of the key",
-		"propagate open.decrypt 2":           "see TestCopyOfAnothersScores in package propagate",
+		"propagate open.decrypt 2":           "see TestCopiedResiduesDoNotDecrypt in package propagate",
 		"party Machine.applyHead 1":          stale,
 		"party Machine.applyHead 2":          "see TestAborts",
-		"party Machine.applyHead 3":          on,
-		"party Machine.applyHead 4":          on,
-		"party Machine.applyHead 5":          on,
-		"party Machine.applyHead 6":          on,
-		"party Machine.applyHead 7":          on,
-		"party Machine.checkHead 1":          on,
-		"party Machine.checkHead 2":          on,
-		"party Machine.checkHead 3":          on,
-		"party Machine.checkHead 4":          on,
-		"party Machine.checkHead 5":          on,
-		"party Machine.checkHead 6":          on,
-		"party Machine.checkVote 2":          on,
-		"party Machine.leave 1":              on,
+		"party Machine.applyHead 3":          passedUp,
+		"party Machine.applyHead 4":          passedUp,
+		"party Machine.applyHead 5":          passedUp,
+		"party Machine.applyHead 6":          passedUp,
+		"party Machine.applyHead 7":          passedUp,
+		"party Machine.checkHead 1":          passedUp,
+		"party Machine.checkHead 2":          passedUp,
+		"party Machine.checkHead 3":          passedUp,
+		"party Machine.checkHead 4":          passedUp,
+		"party Machine.checkHead 5":          passedUp,
+		"party Machine.checkHead 6":          passedUp,
+		"party Machine.checkVote 2":          passedUp,
+		"party Machine.leave 1":              passedUp,
 		"party Machine.proceed 1":            "see TestTooManyAbort",
-		"party Machine.proceed 2":            on,
-		"party Machine.nextRound 1":          on,
-		"party Machine.nextRound 2":          on,
-		"party Machine.newInbox 1":           on,
+		"party Machine.proceed 2":            passedUp,
+		"party Machine.nextRound 1":          passedUp,
+		"party Machine.nextRound 2":          passedUp,
+		"party Machine.newInbox 1":           passedUp,
 		"party Machine.newInbox 2":           "collects what Verify says about the manifests, see TestDisagreement in package keygen",
 		"party Machine.newInbox 3":           "see TestTooManyFaults",
-		"party Machine.verified 1":           on,
-		"party Machine.verified 2":           on,
-		"party Machine.verified 3":           on,
-		"party Machine.verified 4":           on,
-		"party Machine.count 1":              on,
+		"party Machine.verified 1":           passedUp,
+		"party Machine.verified 2":           passedUp,
+		"party Machine.verified 3":           passedUp,
+		"party Machine.verified 4":           passedUp,
+		"party Machine.count 1":              passedUp,
 		"party Machine.errOutOfOrder 1":      "see TestChangedInput",
 		"party Machine.checkRefs 2":          "see TestUnplannedRecipient",
-		"party Machine.errOtherTranscript 1": "see TestOtherRoster in package node",
+		"party Machine.errOtherTranscript 1": "see TestRosterMismatch in package node",
 		"party Machine.applyPart 1":          stale,
-		"party Machine.applyPart 4":          on,
-		"party Machine.openPart 2":           on,
-		"party Machine.join 1":               on,
-		"party Machine.store 1":              on,
-		"party Machine.store 3":              on,
+		"party Machine.applyPart 4":          passedUp,
+		"party Machine.openPart 2":           passedUp,
+		"party Machine.join 1":               passedUp,
+		"party Machine.store 1":              passedUp,
+		"party Machine.store 3":              passedUp,
 	}
 }
 
@@ -155,7 +155,7 @@ func errorsOf(t *testing.T, folder string, functions []string) []string {
 				continue
 			}
 			label := strings.TrimSpace(file.Name.Name + " " + receiver(f) + f.Name.Name)
-			for i := range failures(f) {
+			for i := range countErrorReturns(f) {
 				names = append(names, fmt.Sprintf("%s %d", label, i+1))
 			}
 		}
@@ -177,7 +177,7 @@ func receiver(f *ast.FuncDecl) string {
 
 // countErrorReturns counts the return statements in f whose last result is not nil, ignoring
 // function literals.
-func failures(f *ast.FuncDecl) int {
+func countErrorReturns(f *ast.FuncDecl) int {
 	count := 0
 	ast.Inspect(f.Body, func(node ast.Node) bool {
 		if _, inner := node.(*ast.FuncLit); inner {

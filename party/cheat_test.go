@@ -15,11 +15,11 @@ import (
 // outcome is the error that honest parties must report when a member cheats. Either all of them
 // detect the cheating, or only the victim does and the others learn of it from the victim's abort.
 type outcome struct {
-	culprit string // member to be blamed; empty if none can be identified
-	victim  string // only member that can detect the cheating; empty if all can
-	want    string // expected substring of the error message
-	told    string // expected substring of the abort reason; defaults to want
-	is      error  // sentinel that the error must wrap, if non-nil
+	culprit     string // member to be blamed; empty if none can be identified
+	victim      string // only member that can detect the cheating; empty if all can
+	want        string // expected substring of the error message
+	abortReason string // expected substring of the abort reason; defaults to want
+	is          error  // sentinel that the error must wrap, if non-nil
 }
 
 // cheat is a test case in which members send invalid but correctly signed messages.
@@ -41,7 +41,7 @@ func runToEnd(t *testing.T, log *partytest.Log, machines []*party.Machine, isChe
 	}
 	runAll(readers, isCheat, errs)
 	for i, m := range machines {
-		if effect, due := m.AbortFor(errs[i]); due && !errors.Is(errs[i], errLost) {
+		if effect, due := m.AbortFor(errs[i]); due && !errors.Is(errs[i], errCheaterPanicked) {
 			if err := log.Append(effect); err != nil {
 				t.Fatal(err)
 			}
@@ -75,7 +75,7 @@ func runAll(readers []*partytest.Reader, isCheat []bool, errs []error) {
 
 // errCheaterPanicked indicates that a cheating member's machine panicked on its own altered
 // messages.
-var errLost = errors.New("the machine of a cheat has failed")
+var errCheaterPanicked = errors.New("the machine of a cheat has failed")
 
 // step calls r.Step. If cheats is set, it recovers from panics, because a machine assumes that its
 // own messages are valid.
@@ -83,7 +83,7 @@ func step(r *partytest.Reader, cheats bool) (stepped bool, err error) {
 	if cheats {
 		defer func() {
 			if recover() != nil {
-				err = errLost
+				err = errCheaterPanicked
 			}
 		}()
 	}
@@ -111,15 +111,15 @@ func (c cheat) check(t *testing.T, names []string, errs []error) {
 			continue
 		}
 		if c.victim == "" || c.victim == who {
-			c.checkFinder(t, who, err)
+			c.checkDetected(t, who, err)
 		} else {
-			c.checkTold(t, who, err)
+			c.checkNotified(t, who, err)
 		}
 	}
 }
 
 // checkDetected checks the error of a party that detected the cheating itself.
-func (c cheat) checkFinder(t *testing.T, who string, err error) {
+func (c cheat) checkDetected(t *testing.T, who string, err error) {
 	t.Helper()
 	var blame *party.Blame
 	var aborted *party.Aborted
@@ -146,11 +146,11 @@ func (c cheat) checkFinder(t *testing.T, who string, err error) {
 }
 
 // checkNotified checks the error of a party that learned of the cheating from the victim's abort.
-func (c cheat) checkTold(t *testing.T, who string, err error) {
+func (c cheat) checkNotified(t *testing.T, who string, err error) {
 	t.Helper()
 	want := c.want
-	if c.told != "" {
-		want = c.told
+	if c.abortReason != "" {
+		want = c.abortReason
 	}
 	var aborted *party.Aborted
 	if !errors.As(err, &aborted) || aborted.By != c.victim || aborted.Culprit != c.culprit ||
@@ -226,4 +226,4 @@ func longer(width int) func([]byte) []byte {
 }
 
 // omitMessage discards a chunk's data, so that no message is sent.
-func nothing([]byte) []byte { return nil }
+func omitMessage([]byte) []byte { return nil }

@@ -38,14 +38,14 @@ func (m *Machine) DigestBesideObjections() [32]byte {
 }
 
 func digest(v reflect.Value) [32]byte {
-	w := walker{met: make(map[pointer]uint64)}
+	w := walker{seen: make(map[pointer]uint64)}
 	w.value(v)
 	return sha256.Sum256(w.data)
 }
 
 type walker struct {
 	data []byte             // unambiguous encoding of the values visited so far
-	met  map[pointer]uint64 // visit order of each pointer, so that none is followed twice
+	seen map[pointer]uint64 // visit order of each pointer, so that none is followed twice
 }
 
 type pointer struct {
@@ -100,12 +100,12 @@ func (w *walker) value(v reflect.Value) {
 
 func (w *walker) pointer(v reflect.Value) {
 	at := pointer{v.Pointer(), v.Type()}
-	order, met := w.met[at]
+	order, met := w.seen[at]
 	if v.IsNil() || met {
 		w.number(order)
 		return
 	}
-	w.met[at] = uint64(len(w.met) + 1)
+	w.seen[at] = uint64(len(w.seen) + 1)
 	w.value(v.Elem())
 }
 

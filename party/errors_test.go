@@ -12,7 +12,7 @@ import (
 
 // setUpRound writes all three members' round 0 messages to a new log. It returns the fixture and
 // alice's machine, which has applied the heads of the members named in heads.
-func newSetting(t *testing.T, first echo, heads ...string) (*world, *party.Machine) {
+func setUpRound(t *testing.T, first echo, heads ...string) (*world, *party.Machine) {
 	t.Helper()
 	w := newWorld(t)
 	for i := range 3 {
@@ -68,10 +68,10 @@ func TestRefusedHeads(t *testing.T) {
 		}, "parts for", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, m := newSetting(t, echo{rounds: 2, count: 1}, "charlie")
+			w, m := setUpRound(t, echo{rounds: 2, count: 1}, "charlie")
 			slot := headSlot(c.round, "bob")
 			err := m.Apply(w.signed(t, slot, c.head(w)))
-			refusesHead(t, err, slot, c.want, c.is)
+			checkHeadError(t, err, slot, c.want, c.is)
 			if got := strings.Join(m.Waiting(), " "); got != "alice bob" {
 				t.Errorf("after the refusal alice waits for %q", got)
 			}
@@ -85,7 +85,7 @@ func TestRefusedHeads(t *testing.T) {
 // TestStale checks that Apply returns ErrStale for duplicate events, events from another session or
 // protocol, and unexpected parts.
 func TestStale(t *testing.T) {
-	w, m := newSetting(t, echo{rounds: 2, count: 1}, "charlie")
+	w, m := setUpRound(t, echo{rounds: 2, count: 1}, "charlie")
 	head := w.event(t, headSlot(0, "charlie"))
 	other, proto := head, head
 	other.Slot.Session, proto.Slot.Proto = "other", schema.Propagate
@@ -101,7 +101,7 @@ func TestStale(t *testing.T) {
 // valid transcript.
 func TestAbort(t *testing.T) {
 	for _, round := range []int{0, 1} {
-		w, m := newSetting(t, echo{rounds: 2, count: 1}, "charlie")
+		w, m := setUpRound(t, echo{rounds: 2, count: 1}, "charlie")
 		head := schema.Head{Abort: &schema.Abort{Culprit: "charlie", Reason: "late"}}
 		err := m.Apply(w.signed(t, headSlot(round, "bob"), head))
 		var aborted *party.Aborted
@@ -120,7 +120,7 @@ func TestOwnAbort(t *testing.T) {
 		heads []string
 		round int
 	}{{nil, 0}, {[]string{"alice"}, 1}} {
-		w, m := newSetting(t, echo{rounds: 2, count: 1}, c.heads...)
+		w, m := setUpRound(t, echo{rounds: 2, count: 1}, c.heads...)
 		effect, ok := m.Abort("bob", "no\ngood")
 		if !ok || effect.Slot != headSlot(c.round, "alice") {
 			t.Fatalf("%v %v", effect.Slot, ok)
@@ -175,7 +175,7 @@ func complete(t *testing.T, w *world, m *party.Machine, change func(schema.Slot,
 // TestChangedPart checks that a part that does not match its signed digest is rejected as
 // untrusted, and that the genuine part is still accepted afterwards.
 func TestChangedPart(t *testing.T) {
-	w, m := newSetting(t, echo{rounds: 2, count: 1}, "bob", "charlie")
+	w, m := setUpRound(t, echo{rounds: 2, count: 1}, "bob", "charlie")
 	err := complete(t, w, m, func(slot schema.Slot, raw []byte) []byte {
 		changed := append([]byte{}, raw...)
 		changed[0] ^= 1
@@ -222,7 +222,7 @@ func TestRoundErrors(t *testing.T) {
 			"bob", true, errTest},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, m := newSetting(t, c.first, "bob", "charlie")
+			w, m := setUpRound(t, c.first, "bob", "charlie")
 			err := complete(t, w, m, nil)
 			var blame *party.Blame
 			culprit := ""
@@ -253,7 +253,7 @@ func TestSendFails(t *testing.T) {
 
 // checkHeadError checks that err contains want and wraps the given sentinel. If the sentinel is
 // nil, err must be a non-private Blame of slot's sender.
-func refusesHead(t *testing.T, err error, slot schema.Slot, want string, is error) {
+func checkHeadError(t *testing.T, err error, slot schema.Slot, want string, is error) {
 	t.Helper()
 	var blame *party.Blame
 	switch {
@@ -268,8 +268,8 @@ func refusesHead(t *testing.T, err error, slot schema.Slot, want string, is erro
 
 // TestOwnHeadAfterPlanChange checks that a party reports ErrInput, rather than blaming itself, if
 // its earlier head does not match its current plan.
-func TestOtherPlan(t *testing.T) {
-	w, m := newSetting(t, echo{rounds: 2})
+func TestOwnHeadAfterPlanChange(t *testing.T) {
+	w, m := setUpRound(t, echo{rounds: 2})
 	if err := m.Apply(w.event(t, headSlot(0, "alice"))); !errors.Is(err, party.ErrInput) || party.Culprit(err) != "" {
 		t.Errorf("%v", err)
 	}

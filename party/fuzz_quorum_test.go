@@ -100,7 +100,7 @@ func (v *voteSession) step(p *voteParty) bool {
 			return false
 		}
 	case p.read < len(v.log.Heads):
-		p.ended = v.fold(p)
+		p.ended = v.applyNextHead(p)
 	case p.member < v.vote.Members && p.sent <= p.Number():
 		p.ended = v.send(p)
 	default:
@@ -109,7 +109,7 @@ func (v *voteSession) step(p *voteParty) bool {
 	if p.ended != nil {
 		v.checkError(p)
 		if abort, due := p.AbortFor(p.ended); due {
-			v.put(abort)
+			v.appendAbort(abort)
 		}
 	}
 	return true
@@ -128,12 +128,12 @@ func (v *voteSession) head(subject string) (schema.Event, error) {
 }
 
 // appendAbort writes an abort to the log, unless its slot is taken.
-func (v *voteSession) put(effect party.Effect) {
+func (v *voteSession) appendAbort(effect party.Effect) {
 	v.aborted = v.log.Append(effect) == nil || v.aborted
 }
 
 // applyNextHead applies p's next unread head, ignoring a stale or untrusted one.
-func (v *voteSession) fold(p *voteParty) error {
+func (v *voteSession) applyNextHead(p *voteParty) error {
 	event, err := v.head(v.log.Heads[p.read])
 	p.read++
 	if err != nil {
@@ -159,8 +159,8 @@ func (v *voteSession) prefetch(p *voteParty) bool {
 
 // castVote writes p's next vote and reports whether it had one to cast. If overdue is set, p stops
 // waiting for missing members.
-func (v *voteSession) castVote(p *voteParty, settle bool) bool {
-	effect, due := p.Vote(settle)
+func (v *voteSession) castVote(p *voteParty, overdue bool) bool {
+	effect, due := p.Vote(overdue)
 	if !due || effect.Slot.Round <= p.voted {
 		return false
 	}
@@ -237,7 +237,7 @@ func (v *voteSession) checkError(p *voteParty) {
 		v.t.Fatalf("member %d blames an honest one: %v", p.member, err)
 	case errors.As(err, &aborted) && aborted.By != cheat && aborted.Culprit != "" && aborted.Culprit != cheat:
 		v.t.Fatalf("an honest one is blamed: %v", err)
-	case countUnfounded(p.Left()) > 1:
+	case countNonAborts(p.Left()) > 1:
 		v.t.Fatalf("member %d goes on without two members that have not aborted: %v", p.member, p.Left())
 	case !errors.As(err, &aborted) && !v.cheated:
 		v.t.Fatalf("member %d, where all are honest: %v", p.member, err)
@@ -247,7 +247,7 @@ func (v *voteSession) checkError(p *voteParty) {
 }
 
 // countNonAborts returns the number of errors in reasons that are not aborts.
-func countUnfounded(reasons []error) int {
+func countNonAborts(reasons []error) int {
 	count := 0
 	for _, err := range reasons {
 		if aborter(err) == "" {
@@ -273,7 +273,7 @@ func (v *voteSession) giveUp(p *voteParty) {
 		return
 	}
 	if effect, due := p.Abort("", "the deadline has passed"); due {
-		v.put(effect)
+		v.appendAbort(effect)
 	}
 }
 
@@ -332,7 +332,7 @@ func (v *voteSession) cheatOnce() {
 func (v *voteSession) stepCheat(p *voteParty) {
 	defer func() {
 		if recover() != nil {
-			p.ended = errLost
+			p.ended = errCheaterPanicked
 		}
 	}()
 	v.step(p)
@@ -380,7 +380,7 @@ func (v *voteSession) replay(member, heads int) *voteParty {
 				return p
 			}
 		case p.read < heads:
-			p.ended = v.fold(p)
+			p.ended = v.applyNextHead(p)
 		default:
 			return p
 		}
@@ -428,8 +428,8 @@ func (v *voteSession) finish() {
 		}
 	}
 	for _, p := range honest {
-		alone := slices.ContainsFunc(p.Excluded(), func(name string) bool { return name != v.roster.Member(v.cheat).Name })
-		if p.ended == nil && !p.Done() && p.Majority() && !v.aborted && !alone {
+		honestExcluded := slices.ContainsFunc(p.Excluded(), func(name string) bool { return name != v.roster.Member(v.cheat).Name })
+		if p.ended == nil && !p.Done() && p.Majority() && !v.aborted && !honestExcluded {
 			v.t.Fatalf("member %d stands still: %s", p.member, p.state())
 		}
 	}
@@ -437,7 +437,7 @@ func (v *voteSession) finish() {
 
 // checkReplays replays the whole log for each honest member. A member that had finished must reach
 // the same state again, and any that has not aborted must match the auditor.
-func (v *voteSession) conclude() {
+func (v *voteSession) checkReplays() {
 	for _, member := range slices.Sorted(maps.Keys(v.done)) {
 		was := v.done[member]
 		if replayed := v.replay(member, len(v.log.Heads)); replayed.state() != was.state() {
@@ -472,7 +472,7 @@ func (v *voteSession) hasLeft(member int) bool {
 //   - parties that read the same log reach the same state; and
 //   - the cheater cannot stall the others.
 func FuzzQuorum(f *testing.F) {
-	electorates := []*voteSetup{
+	setups := []*voteSetup{
 		newVoteSetup(f, partytest.Vote{Members: 3}),
 		newVoteSetup(f, partytest.Vote{Members: 3, Before: 1}),
 		newVoteSetup(f, partytest.Vote{Members: 5}),
@@ -480,7 +480,7 @@ func FuzzQuorum(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s := &fuzzInput{data[:min(len(data), 400)]}
-		v := &voteSession{voteSetup: electorates[s.next()%len(electorates)], fuzzInput: s, t: t,
+		v := &voteSession{voteSetup: setups[s.next()%len(setups)], fuzzInput: s, t: t,
 			done: make(map[int]*voteParty), opened: make(map[string]schema.Event)}
 		v.log = partytest.NewLog(v.roster) // no replay: this test replays the log itself
 		v.cheat = s.next() % v.vote.Members
@@ -491,6 +491,6 @@ func FuzzQuorum(f *testing.F) {
 			v.perform()
 		}
 		v.finish()
-		v.conclude()
+		v.checkReplays()
 	})
 }

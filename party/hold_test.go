@@ -34,7 +34,7 @@ func TestHoldWithoutARecord(t *testing.T) {
 				w.sendHead(t, r, 0)
 			}
 			if c.head {
-				w.wrong(t, 4, []byte("never written"), true)
+				w.sendForged(t, 4, []byte("never written"), true)
 			}
 			for _, voter := range c.without {
 				w.putVote(t, voter, "erin")
@@ -56,8 +56,8 @@ func TestHoldWithoutARecord(t *testing.T) {
 // whether the parts are read before or after the last vote.
 func TestHoldAfterTheVotes(t *testing.T) {
 	w := newBallot(t)
-	w.wrong(t, 2, []byte("nonsense"), false)
-	w.wrong(t, 3, []byte("nonsense"), false)
+	w.sendForged(t, 2, []byte("nonsense"), false)
+	w.sendForged(t, 3, []byte("nonsense"), false)
 	for _, r := range w.readers(t, 0, 1, 4) {
 		w.sendHead(t, r, 0)
 	}

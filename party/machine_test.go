@@ -199,9 +199,9 @@ func checkInbox(t *testing.T, i, count int, in, public party.Inbox) {
 
 // interleavedEcho is a variant of echo whose chunks share one backing array, in which the
 // recipients' elements are interleaved.
-type dealer struct{ *echo }
+type interleavedEcho struct{ *echo }
 
-func (r dealer) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+func (r interleavedEcho) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		var all []byte
 		for at := range r.count {
@@ -220,11 +220,11 @@ func (r dealer) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 
 // TestChunksSharingAnArray checks that the machine does not write past the end of a chunk, where
 // other members' elements may be stored.
-func TestChunksOfOneArray(t *testing.T) {
+func TestChunksSharingAnArray(t *testing.T) {
 	w := newWorld(t)
 	var machines []*party.Machine
 	for _, identity := range w.identities {
-		m, err := party.NewMachine(w.session(), identity, [32]byte{}, dealer{&echo{members: 3, rounds: 1, count: 3}})
+		m, err := party.NewMachine(w.session(), identity, [32]byte{}, interleavedEcho{&echo{members: 3, rounds: 1, count: 3}})
 		if err != nil {
 			t.Fatal(err)
 		}

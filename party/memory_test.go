@@ -21,7 +21,7 @@ type bulky struct {
 	parts     int
 	collect   bool
 	short     bool         // whether to drop the last element of the message to bob
-	made      func([]byte) // if non-nil, called with each large message before it is sent
+	onSend    func([]byte) // if non-nil, called with each large message before it is sent
 	verified  []party.Message
 	allocated uint64 // total bytes the process had allocated at the last Verify call
 	collected [3][]byte
@@ -61,8 +61,8 @@ func (r *bulky) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 			if r.short && to == 1 {
 				data = data[:len(data)-bulkyWidth]
 			}
-			if r.made != nil {
-				r.made(data)
+			if r.onSend != nil {
+				r.onSend(data)
 			}
 			if !yield(party.Chunk{To: to, Data: data[:bulkyWidth]}, nil) ||
 				!yield(party.Chunk{To: to, Data: data[bulkyWidth:]}, nil) {
@@ -182,7 +182,7 @@ func TestPartsAreJoinedInPlace(t *testing.T) {
 // its trailing elements.
 func TestSentChunksAreFreed(t *testing.T) {
 	var last weak.Pointer[byte]
-	m := newWorld(t).machinesOf(t, &bulky{parts: 2, made: func(chunk []byte) {
+	m := newWorld(t).machinesOf(t, &bulky{parts: 2, onSend: func(chunk []byte) {
 		if runtime.GC(); last.Value() != nil {
 			t.Error("the chunk before is still in use")
 		}

@@ -23,7 +23,7 @@ func pageSlot(page int, from string) schema.Slot {
 // and stops and restarts a party before and after every record.
 func TestPagesWithCrashes(t *testing.T) {
 	long.Test(t)
-	ref := echoes(t, 1)
+	ref := echoReference(t, 1)
 	if pages := len(ref.Log.Heads); pages != 2*3*4 {
 		t.Fatalf("%d heads and pages", pages)
 	}
@@ -71,7 +71,7 @@ func TestPropagationWithPages(t *testing.T) {
 // TestLatePages checks that a duplicate page is ignored, whether it arrives before the head, after
 // it or in the next round.
 func TestLatePages(t *testing.T) {
-	log := echoes(t, 1).Log
+	log := echoReference(t, 1).Log
 	w := newWorld(t)
 	m := w.machine(t, 0, 0, echo{rounds: 2, count: 1})
 	stale := func(page int) {
@@ -169,7 +169,7 @@ func TestTwoPages(t *testing.T) {
 
 // TestPageSlotConflict checks that ResolveConflict accepts a page written by another instance of
 // the party only if the contents match.
-func TestTakenPage(t *testing.T) {
+func TestPageSlotConflict(t *testing.T) {
 	w := newWorld(t)
 	m := w.machine(t, 0, 0, echo{rounds: 1, count: 1})
 	m.PerPage = 1
@@ -214,7 +214,7 @@ func TestReplayOfPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	replay.PerPage = 1
-	log, heads := echoes(t, 1).Log, 0
+	log, heads := echoReference(t, 1).Log, 0
 	for effect, err := range replay.Ready() {
 		if err != nil {
 			t.Fatal(err)
@@ -234,7 +234,7 @@ func TestReplayOfPages(t *testing.T) {
 // TestOwnPages checks that a party reports ErrInput, rather than blaming anyone, if one of its own
 // pages is out of sequence.
 func TestOwnPages(t *testing.T) {
-	event, err := echoes(t, 1).Log.Event(pageSlot(2, "alice").Subject())
+	event, err := echoReference(t, 1).Log.Event(pageSlot(2, "alice").Subject())
 	if err != nil {
 		t.Fatal(err)
 	}

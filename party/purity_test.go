@@ -80,13 +80,13 @@ func (e exception) allows(f finding) bool {
 
 // packageList holds the source files of the packages to check, and the export data of their
 // imports.
-type listed struct {
+type packageList struct {
 	files   map[string][]string // source file paths, keyed by directory within the module
 	exports map[string]string   // export data files, keyed by import path
 }
 
 // listPackages runs "go list -export", which compiles the packages if necessary.
-func list(t *testing.T) listed {
+func listPackages(t *testing.T) packageList {
 	t.Helper()
 	const format = `{{.ImportPath}}|{{.Export}}|{{.Dir}}|{{join .GoFiles ","}}`
 	args := []string{"list", "-export", "-deps", "-f", format, "riskprop/schema", "riskprop/crypto/...",
@@ -98,7 +98,7 @@ func list(t *testing.T) listed {
 	if err != nil {
 		t.Fatalf("go %v: %v", args, err)
 	}
-	l := listed{make(map[string][]string), make(map[string]string)}
+	l := packageList{make(map[string][]string), make(map[string]string)}
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Split(strings.TrimSpace(line), "|")
 		l.exports[fields[0]] = fields[1]
@@ -116,7 +116,7 @@ func list(t *testing.T) listed {
 // TestNothingBreaksDeterminism scans the protocol packages for code that could make a party
 // nondeterministic.
 func TestNothingBreaksDeterminism(t *testing.T) {
-	l := list(t)
+	l := listPackages(t)
 	if len(l.files) < 10 {
 		t.Fatalf("only %d packages", len(l.files))
 	}
@@ -149,7 +149,7 @@ func TestNothingBreaksDeterminism(t *testing.T) {
 }
 
 // inspect type-checks a package and returns its violations of the determinism rules.
-func inspect(t *testing.T, l listed, fset *token.FileSet, folder string, files []*ast.File) []finding {
+func inspect(t *testing.T, l packageList, fset *token.FileSet, folder string, files []*ast.File) []finding {
 	t.Helper()
 	lookup := func(path string) (io.ReadCloser, error) {
 		if l.exports[path] == "" {
@@ -163,11 +163,11 @@ func inspect(t *testing.T, l listed, fset *token.FileSet, folder string, files [
 	if _, err := config.Check("riskprop/"+folder, fset, files, info); err != nil {
 		t.Fatal(err)
 	}
-	p := purity{folder: folder, fset: fset, info: info}
+	p := purityChecker{folder: folder, fset: fset, info: info}
 	for _, file := range files {
 		for _, spec := range file.Imports {
 			if slices.Contains(forbiddenImports(), strings.Trim(spec.Path.Value, `"`)) {
-				p.found(outside, spec)
+				p.report(outside, spec)
 			}
 		}
 		for _, decl := range file.Decls {
@@ -182,7 +182,7 @@ func forbiddenImports() []string {
 		"reflect", "hash/maphash"}
 }
 
-type purity struct {
+type purityChecker struct {
 	folder, function string
 	sorted           ast.Expr // argument of the last call of slices.Sorted
 	fset             *token.FileSet
@@ -190,11 +190,11 @@ type purity struct {
 	findings         []finding
 }
 
-func (p *purity) found(rule string, node ast.Node) {
+func (p *purityChecker) report(rule string, node ast.Node) {
 	p.findings = append(p.findings, finding{p.folder, p.function, rule, p.fset.Position(node.Pos())})
 }
 
-func (p *purity) declaration(decl ast.Decl) {
+func (p *purityChecker) declaration(decl ast.Decl) {
 	p.function = ""
 	switch d := decl.(type) {
 	case *ast.FuncDecl:
@@ -213,67 +213,67 @@ func (p *purity) declaration(decl ast.Decl) {
 
 // variables reports package-level variables, except errors and blank variables used for
 // compile-time type checks.
-func (p *purity) variables(decl *ast.GenDecl) {
+func (p *purityChecker) variables(decl *ast.GenDecl) {
 	for _, spec := range decl.Specs {
 		for _, name := range spec.(*ast.ValueSpec).Names {
 			if name.Name == "_" || types.Identical(p.info.Defs[name].Type(), types.Universe.Lookup("error").Type()) {
 				continue
 			}
-			p.found(variable, name)
+			p.report(variable, name)
 		}
 	}
 }
 
-func (p *purity) node(node ast.Node) {
+func (p *purityChecker) node(node ast.Node) {
 	switch n := node.(type) {
 	case *ast.RangeStmt:
 		switch p.info.TypeOf(n.X).Underlying().(type) {
 		case *types.Map:
-			p.found(mapOrder, n)
+			p.report(mapOrder, n)
 		case *types.Chan:
-			p.found(channel, n)
+			p.report(channel, n)
 		}
 	case *ast.GoStmt:
-		p.found(parallel, n)
+		p.report(parallel, n)
 	case *ast.SelectStmt, *ast.SendStmt, *ast.ChanType:
-		p.found(channel, n)
+		p.report(channel, n)
 	case *ast.CallExpr:
 		p.call(n)
 	case ast.Expr:
 		if isFloat(p.info.TypeOf(n)) && !p.info.Types[n].IsType() {
-			p.found(floating, n)
+			p.report(floating, n)
 		}
 	}
 }
 
-func (p *purity) call(call *ast.CallExpr) {
+func (p *purityChecker) call(call *ast.CallExpr) {
 	name := p.called(call.Fun)
 	switch name {
 	case "slices.Sorted":
 		p.sorted = call.Args[0]
 	case "maps.All", "maps.Keys", "maps.Values":
 		if p.sorted != ast.Expr(call) {
-			p.found(mapOrder, call)
+			p.report(mapOrder, call)
 		}
 	case "(*sync.WaitGroup).Go":
-		p.found(parallel, call)
+		p.report(parallel, call)
 	case "strconv.FormatFloat", "strconv.AppendFloat":
-		p.found(floatText, call)
+		p.report(floatText, call)
 	}
 	if strings.HasSuffix(name, ".GenerateKey") {
-		p.found(outside, call) // given a nil reader, GenerateKey uses the system RNG
+		p.report(outside, call) // given a nil reader, GenerateKey uses the system RNG
 	}
 	if strings.HasPrefix(name, "fmt.") && slices.ContainsFunc(call.Args,
 		func(arg ast.Expr) bool { return isFloat(p.info.TypeOf(arg)) }) {
-		p.found(floatText, call)
+		p.report(floatText, call)
 	}
 	if isFloat(p.info.TypeOf(call)) {
-		p.found(floating, call)
+		p.report(floating, call)
 	}
 }
 
 // called returns the full name of the called function, or "".
-func (p *purity) called(fun ast.Expr) string {
+func (p *purityChecker) called(fun ast.Expr) string {
 	var name *ast.Ident
 	switch f := ast.Unparen(fun).(type) {
 	case *ast.Ident:
@@ -299,8 +299,8 @@ func isFloat(t types.Type) bool {
 
 // TestPurityChecker checks that the checker flags forbidden code and accepts similar, permitted
 // code.
-func TestPurityFinds(t *testing.T) {
-	l := list(t)
+func TestPurityChecker(t *testing.T) {
+	l := listPackages(t)
 	for code, want := range map[string]string{
 		`func f(m map[int]int) (s []int) { for k := range m { s = append(s, k) }; return s }`: mapOrder,
 		`type set map[string]bool; func f(m set) { for k := range m { println(k) } }`:         mapOrder,

@@ -139,7 +139,7 @@ func TestQuorum(t *testing.T) {
 
 // TestAuditorDoesNotVote checks that an auditor does not vote, even when it sees that the round
 // could complete without charlie.
-func TestQuorumOfAnAuditor(t *testing.T) {
+func TestAuditorDoesNotVote(t *testing.T) {
 	w := newWorld(t)
 	alice, bob, auditor := w.voter(t, 0), w.voter(t, 1), w.voter(t, -1)
 	run(t, alice, bob, auditor)
@@ -150,7 +150,7 @@ func TestQuorumOfAnAuditor(t *testing.T) {
 
 // TestLateHeadRacesVotes writes charlie's head either between alice's and bob's votes or just after
 // them. For every party, the log order determines whether his message is included.
-func TestQuorumOvertaken(t *testing.T) {
+func TestLateHeadRacesVotes(t *testing.T) {
 	for want, charlieFirst := range map[string]bool{"012": true, "01": false} {
 		w := newWorld(t)
 		alice, bob, charlie := w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)
@@ -409,7 +409,7 @@ func aborter(err error) string {
 // TestAbortedPartyKeepsReading checks that alice keeps reading after she aborts, and gets the same
 // result as the members that continue. If two of the three members abort, the session ends for
 // everyone.
-func TestAbortsAndReadsOn(t *testing.T) {
+func TestAbortedPartyKeepsReading(t *testing.T) {
 	for name, want := range map[string]string{"after her head": "012", "before her head": "12"} {
 		w := newWorld(t)
 		alice, bob, charlie := w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)

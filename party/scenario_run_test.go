@@ -18,9 +18,9 @@ import (
 	"riskprop/schema"
 )
 
-func short(digest [32]byte) string { return fmt.Sprintf("%x", digest[:3]) }
+func shortDigest(digest [32]byte) string { return fmt.Sprintf("%x", digest[:3]) }
 
-func size(bytes int) string {
+func formatSize(bytes int) string {
 	if bytes < 1000 {
 		return fmt.Sprintf("%d B", bytes)
 	}
@@ -64,7 +64,7 @@ func (s *scenario) end(t *testing.T, p *process, err error) {
 }
 
 func (s *scenario) step(t *testing.T, d *datadriven.TestData) {
-	p := s.process(t, d, flags(d)[0])
+	p := s.process(t, d, positionalArgs(d)[0])
 	p.Fault = func(step partytest.Step) error {
 		if slot, err := schema.ParseSubject(step.Subject); err == nil && step.After {
 			verb := map[partytest.Op]string{partytest.Append: "writes", partytest.Fetch: "fetches",
@@ -77,7 +77,7 @@ func (s *scenario) step(t *testing.T, d *datadriven.TestData) {
 		}
 		return nil
 	}
-	for range number(t, d, "n", 1) {
+	for range intArg(t, d, "n", 1) {
 		if !s.stepProcess(t, p) {
 			s.printf("  %-8s has nothing to do\n", p.name)
 			break
@@ -88,18 +88,18 @@ func (s *scenario) step(t *testing.T, d *datadriven.TestData) {
 }
 
 func (s *scenario) run(t *testing.T, d *datadriven.TestData) {
-	mortal, end := value(d, "crash", ""), value(d, "in", "")
+	crashParty, crashRound := stringArg(d, "crash", ""), stringArg(d, "in", "")
 	for moved := true; moved; {
 		moved = false
 		for _, p := range slices.Clone(s.processes) {
-			for !(p.name == mortal && p.Machine.Name() == end) && s.stepProcess(t, p) {
+			for !(p.name == crashParty && p.Machine.Name() == crashRound) && s.stepProcess(t, p) {
 				moved = true
 			}
 			s.showHeads(t, p.log)
 		}
 	}
-	if mortal != "" {
-		s.stop(s.process(t, d, mortal))
+	if crashParty != "" {
+		s.stop(s.process(t, d, crashParty))
 	}
 	for _, p := range s.processes {
 		s.printf("%s\n", s.status(p))
@@ -123,7 +123,7 @@ func (s *scenario) showHeads(t *testing.T, log *shownLog) {
 				where = " on " + log.name
 			}
 			s.printf("%s%s, history %s\n", strings.TrimSpace(fmt.Sprintf("round %d %s", log.round, s.names[log.round])),
-				where, short(event.Head.Transcript))
+				where, shortDigest(event.Head.Transcript))
 		}
 		s.printf("  %-8s %s\n", event.Slot.From, describeHead(event.Head, s.roster))
 	}
@@ -157,7 +157,7 @@ func describeHead(head *schema.Head, roster *schema.Roster) string {
 		if len(refs) > 1 {
 			parts = fmt.Sprintf("%d parts", len(refs))
 		}
-		amount := parts + ", " + size(bytes)
+		amount := parts + ", " + formatSize(bytes)
 		if last := len(amounts) - 1; last >= 0 && amounts[last] == amount {
 			recipients[last] += ", " + to
 			continue
@@ -196,7 +196,7 @@ func describeResult(final party.Round) string {
 	switch done := final.(type) {
 	case *keygen.Done:
 		share := sha256.Sum256(done.Share.Bytes())
-		return fmt.Sprintf("key %s, share %s, %d attempts, %d candidates, %d tested", short(done.ID), short(share),
+		return fmt.Sprintf("key %s, share %s, %d attempts, %d candidates, %d tested", shortDigest(done.ID), shortDigest(share),
 			done.Stats.Attempts, done.Stats.Candidates, done.Stats.Tested)
 	case *propagate.Done:
 		var texts []string
@@ -215,7 +215,7 @@ func describeResult(final party.Round) string {
 }
 
 func (s *scenario) crash(t *testing.T, d *datadriven.TestData) {
-	for _, name := range flags(d) {
+	for _, name := range positionalArgs(d) {
 		s.stop(s.process(t, d, name))
 	}
 }
@@ -228,7 +228,7 @@ func (s *scenario) stop(p *process) {
 }
 
 func (s *scenario) settle(t *testing.T, d *datadriven.TestData) {
-	for _, name := range flags(d) {
+	for _, name := range positionalArgs(d) {
 		p := s.process(t, d, name)
 		waiting := strings.Join(p.Machine.Waiting(), ", ")
 		did, err := p.Settle()
@@ -244,18 +244,18 @@ func (s *scenario) settle(t *testing.T, d *datadriven.TestData) {
 }
 
 func (s *scenario) leave(t *testing.T, d *datadriven.TestData) {
-	p := s.process(t, d, flags(d)[0])
-	s.end(t, p, &party.Refusal{Reason: value(d, "reason", ""), Err: errTest})
+	p := s.process(t, d, positionalArgs(d)[0])
+	s.end(t, p, &party.Refusal{Reason: stringArg(d, "reason", ""), Err: errTest})
 	p.Close()
 }
 
 func (s *scenario) noise(t *testing.T, d *datadriven.TestData) {
 	log, data := s.logs[0], []byte("garbage")
-	to := value(d, "to", "")
-	if from := value(d, "from", ""); from != "" {
+	to := stringArg(d, "to", "")
+	if from := stringArg(d, "from", ""); from != "" {
 		data = log.Records[from]
 	} else {
-		to = flags(d)[0]
+		to = positionalArgs(d)[0]
 	}
 	if err := log.Put(to, data); err != nil {
 		s.printf("%v\n", err)
@@ -264,7 +264,7 @@ func (s *scenario) noise(t *testing.T, d *datadriven.TestData) {
 
 func (s *scenario) log(t *testing.T, d *datadriven.TestData) {
 	s.logs[0].name = "west"
-	s.logs = append(s.logs, &shownLog{Log: replaytest.NewLog(t, s.roster, s.keyLog), name: flags(d)[0], round: -1})
+	s.logs = append(s.logs, &shownLog{Log: replaytest.NewLog(t, s.roster, s.keyLog), name: positionalArgs(d)[0], round: -1})
 }
 
 // relay copies to each of the two logs the records that only the other has, as a malicious server
@@ -293,6 +293,6 @@ func (s *scenario) show(_ *testing.T, _ *datadriven.TestData) {
 			h.Write(digest[:])
 			bytes += len(log.Records[subject])
 		}
-		s.printf("%s: %d records, %s, digest %s\n", log.name, len(log.Order), size(bytes), short([32]byte(h.Sum(nil))))
+		s.printf("%s: %d records, %s, digest %s\n", log.name, len(log.Order), formatSize(bytes), shortDigest([32]byte(h.Sum(nil))))
 	}
 }

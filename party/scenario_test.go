@@ -77,7 +77,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 func (s *scenario) printf(format string, args ...any) { fmt.Fprintf(&s.out, format, args...) }
 
 // positionalArgs returns the arguments of d that have no "=value" part.
-func flags(d *datadriven.TestData) []string {
+func positionalArgs(d *datadriven.TestData) []string {
 	var list []string
 	for _, arg := range d.CmdArgs {
 		if len(arg.Vals) == 0 {
@@ -88,17 +88,17 @@ func flags(d *datadriven.TestData) []string {
 }
 
 // stringArg returns the value of the argument named key, or fallback if it is not set.
-func value(d *datadriven.TestData, key, otherwise string) string {
+func stringArg(d *datadriven.TestData, key, fallback string) string {
 	for _, arg := range d.CmdArgs {
 		if arg.Key == key && len(arg.Vals) > 0 {
 			return strings.Join(arg.Vals, ", ")
 		}
 	}
-	return otherwise
+	return fallback
 }
 
-func number(t *testing.T, d *datadriven.TestData, key string, otherwise int) int {
-	n, err := strconv.Atoi(value(d, key, strconv.Itoa(otherwise)))
+func intArg(t *testing.T, d *datadriven.TestData, key string, fallback int) int {
+	n, err := strconv.Atoi(stringArg(d, key, strconv.Itoa(fallback)))
 	if err != nil {
 		d.Fatalf(t, "%v", err)
 	}
@@ -107,7 +107,7 @@ func number(t *testing.T, d *datadriven.TestData, key string, otherwise int) int
 
 func (s *scenario) consortium(t *testing.T, d *datadriven.TestData) {
 	var err error
-	if s.roster, s.ids, err = partytest.Identities(flags(d)...); err != nil {
+	if s.roster, s.ids, err = partytest.Identities(positionalArgs(d)...); err != nil {
 		d.Fatalf(t, "%v", err)
 	}
 	for _, p := range s.processes {
@@ -118,7 +118,7 @@ func (s *scenario) consortium(t *testing.T, d *datadriven.TestData) {
 		s.keyLog = partytest.NewLog(s.roster) // no replay: the key generation runs without faults
 	}
 	s.logs = []*shownLog{{Log: replaytest.NewLog(t, s.roster, s.keyLog), name: "the log", round: -1}}
-	s.printf("roster %s\n", short(s.roster.Digest()))
+	s.printf("roster %s\n", shortDigest(s.roster.Digest()))
 }
 
 func (s *scenario) manifest(bits, threshold, batch int, session string) schema.KeygenManifest {
@@ -127,19 +127,19 @@ func (s *scenario) manifest(bits, threshold, batch int, session string) schema.K
 }
 
 func (s *scenario) keygen(t *testing.T, d *datadriven.TestData) {
-	manifest := s.manifest(256, number(t, d, "threshold", 1), number(t, d, "batch", 8), value(d, "session", ""))
-	odd := value(d, "odd", "")
+	manifest := s.manifest(256, intArg(t, d, "threshold", 1), intArg(t, d, "batch", 8), stringArg(d, "session", ""))
+	odd := stringArg(d, "odd", "")
 	s.session = party.Session{Proto: schema.Keygen, ID: manifest.Session, Roster: s.roster}
 	s.first = func(t *testing.T, member int) party.Round {
 		own := manifest
 		if s.roster.Member(member).Name == odd {
 			own.TrialTo++
 		}
-		return startedRound(t)(keygen.Start(own, s.roster))
+		return mustStart(t)(keygen.Start(own, s.roster))
 	}
 }
 
-func startedRound(t *testing.T) func(party.Round, error) party.Round {
+func mustStart(t *testing.T) func(party.Round, error) party.Round {
 	return func(first party.Round, err error) party.Round {
 		if err != nil {
 			t.Fatal(err)
@@ -152,7 +152,7 @@ func (s *scenario) key(t *testing.T, d *datadriven.TestData) {
 	manifest := s.manifest(512, 1, 64, "key")
 	var machines []*party.Machine
 	for _, id := range s.ids {
-		first := startedRound(t)(keygen.Start(manifest, s.roster))
+		first := mustStart(t)(keygen.Start(manifest, s.roster))
 		m, err := party.NewMachine(party.Session{Proto: schema.Keygen, ID: "key", Roster: s.roster}, id, [32]byte{}, first)
 		if err != nil {
 			t.Fatal(err)
@@ -165,7 +165,7 @@ func (s *scenario) key(t *testing.T, d *datadriven.TestData) {
 	for _, m := range machines {
 		s.keys = append(s.keys, m.Round().(*keygen.Done))
 	}
-	s.printf("key %s of %d bits\n", short(s.keys[0].ID), s.keys[0].Key.N.BitLen())
+	s.printf("key %s of %d bits\n", shortDigest(s.keys[0].ID), s.keys[0].Key.N.BitLen())
 }
 
 func (s *scenario) bank(t *testing.T, d *datadriven.TestData) {
@@ -177,16 +177,16 @@ func (s *scenario) bank(t *testing.T, d *datadriven.TestData) {
 			transactions += line
 		}
 	}
-	s.banks[flags(d)[0]] = [2]string{accounts, transactions}
+	s.banks[positionalArgs(d)[0]] = [2]string{accounts, transactions}
 	s.printf("%d accounts, %d transactions\n", strings.Count(accounts, "\n")-1, strings.Count(transactions, "\n")-1)
 }
 
 func (s *scenario) propagate(t *testing.T, d *datadriven.TestData) {
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: value(d, "session", ""),
+	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: stringArg(d, "session", ""),
 		KeySession: "keys", Roster: s.roster.Digest(),
-		Key: s.keys[0].ID, Periods: uint32(number(t, d, "periods", 1)), ScoreBits: 32, WeightBits: 40, MaxAccounts: 100, MaxEdges: 100,
-		FailOnMismatch: value(d, "mismatch", "ignore") == "fail"}
-	for _, text := range strings.Split(value(d, "delta", "0.5"), ", ") {
+		Key: s.keys[0].ID, Periods: uint32(intArg(t, d, "periods", 1)), ScoreBits: 32, WeightBits: 40, MaxAccounts: 100, MaxEdges: 100,
+		FailOnMismatch: stringArg(d, "mismatch", "ignore") == "fail"}
+	for _, text := range strings.Split(stringArg(d, "delta", "0.5"), ", ") {
 		delta, err := strconv.ParseFloat(text, 64)
 		if err != nil {
 			t.Fatal(err)
@@ -202,7 +202,7 @@ func (s *scenario) propagate(t *testing.T, d *datadriven.TestData) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return startedRound(t)(propagate.Start(propagate.Config{Manifest: manifest, Roster: s.roster,
+		return mustStart(t)(propagate.Start(propagate.Config{Manifest: manifest, Roster: s.roster,
 			Key: s.keys[0].Key, KeyID: s.keys[0].ID,
 			Share: s.keys[member].Share, Ledger: l}))
 	}
@@ -212,16 +212,16 @@ func (s *scenario) propagate(t *testing.T, d *datadriven.TestData) {
 // input= argument, which scripts use to simulate changed data.
 func (s *scenario) start(t *testing.T, d *datadriven.TestData) {
 	log := s.logs[0]
-	if i := slices.IndexFunc(s.logs, func(l *shownLog) bool { return l.name == value(d, "log", "") }); i >= 0 {
+	if i := slices.IndexFunc(s.logs, func(l *shownLog) bool { return l.name == stringArg(d, "log", "") }); i >= 0 {
 		log = s.logs[i]
 	}
-	for _, name := range flags(d) {
+	for _, name := range positionalArgs(d) {
 		member, ok := s.roster.Index(name)
 		if !ok {
 			d.Fatalf(t, "%s is not a member", name)
 		}
 		files := s.banks[name]
-		input := schema.Digest("test", []byte(value(d, "input", "")), []byte(files[0]), []byte(files[1]))
+		input := schema.Digest("test", []byte(stringArg(d, "input", "")), []byte(files[0]), []byte(files[1]))
 		m, err := party.NewMachine(s.session, s.ids[member], input, cheating(s.first(t, member), s.cheats[name]))
 		if err != nil {
 			d.Fatalf(t, "%v", err)
@@ -233,7 +233,7 @@ func (s *scenario) start(t *testing.T, d *datadriven.TestData) {
 
 // dataCorruptions returns the ways a malicious party can corrupt a message, keyed by the cheat
 // command's say= argument.
-func falseData() map[string]func([]byte) []byte {
+func dataCorruptions() map[string]func([]byte) []byte {
 	return map[string]func([]byte) []byte{
 		"nothing": func([]byte) []byte { return nil },
 		"ones": func(data []byte) []byte {
@@ -244,11 +244,11 @@ func falseData() map[string]func([]byte) []byte {
 }
 
 func (s *scenario) cheat(t *testing.T, d *datadriven.TestData) {
-	name, at, to := flags(d)[0], value(d, "round", ""), party.Everybody
-	if recipient := value(d, "to", schema.All); recipient != schema.All {
+	name, at, to := positionalArgs(d)[0], stringArg(d, "round", ""), party.Everybody
+	if recipient := stringArg(d, "to", schema.All); recipient != schema.All {
 		to, _ = s.roster.Index(recipient)
 	}
-	change, known := falseData()[value(d, "say", "")]
+	change, known := dataCorruptions()[stringArg(d, "say", "")]
 	if !known {
 		d.Fatalf(t, "unknown value of say")
 	}

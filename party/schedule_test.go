@@ -19,7 +19,7 @@ import (
 // member sends four parts per round. To avoid deriving keys repeatedly, its Start function makes
 // shallow copies of unstarted machines. The copies are independent because a machine does not
 // modify the data they share.
-func echoes(t *testing.T, perPage int) *partytest.Reference {
+func echoReference(t *testing.T, perPage int) *partytest.Reference {
 	t.Helper()
 	w, first := newWorld(t), echo{rounds: 2, count: 1}
 	machines := append(w.machines(t, first), w.machine(t, -1, 0, first))
@@ -42,7 +42,7 @@ func echoes(t *testing.T, perPage int) *partytest.Reference {
 // TestTwins runs two copies of every party under random schedules. It tries the regression seeds
 // first, then fresh ones. If a fresh seed fails, add it to partytest/seeds.csv.
 func TestTwins(t *testing.T) {
-	if err := partytest.TryKept("echo twins", long.Count(300), rand.Uint64, echoes(t, schema.PerPage).Twins); err != nil {
+	if err := partytest.TryKept("echo twins", long.Count(300), rand.Uint64, echoReference(t, schema.PerPage).Twins); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -51,7 +51,7 @@ func TestTwins(t *testing.T) {
 // seeds as TestTwins does.
 func TestSchedules(t *testing.T) {
 	long.NoRace(t)
-	if err := partytest.TryKept("echo schedule", long.Count(2000), rand.Uint64, echoes(t, schema.PerPage).Schedule); err != nil {
+	if err := partytest.TryKept("echo schedule", long.Count(2000), rand.Uint64, echoReference(t, schema.PerPage).Schedule); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -43,7 +43,7 @@ func asBob(w *world, first party.Round) (*party.Machine, error) {
 	return party.NewMachine(w.session(), w.identities[1], [32]byte{}, first)
 }
 
-func TestWhoSkipsWhat(t *testing.T) {
+func TestSkipDependsOnRoleAndRound(t *testing.T) {
 	auditor := func(w *world, first party.Round) (*party.Machine, error) {
 		return party.NewMachine(w.session(), nil, [32]byte{}, first)
 	}

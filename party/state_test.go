@@ -25,7 +25,7 @@ func TestStateAfterRefusal(t *testing.T) {
 			t.Fatal(err)
 		}
 		log := partytest.NewLog(session.Roster) // no replay: the invalid events bypass the log
-		refused, events := 0, make(map[moment][]schema.Event)
+		refused, events := 0, make(map[progressKey][]schema.Event)
 		var readers []*partytest.Reader
 		for member := -1; member < session.Roster.Len(); member++ {
 			m, err := session.Start(member)
@@ -37,9 +37,9 @@ func TestStateAfterRefusal(t *testing.T) {
 				if step.After {
 					return nil
 				}
-				at := moment{m.Number(), m.HeadsComplete(), strings.Join(m.Waiting(), " ")}
+				at := progressKey{m.Number(), m.HeadsComplete(), strings.Join(m.Waiting(), " ")}
 				if events[at] == nil {
-					events[at] = wrongEvents(t, session.Roster, ref, m)
+					events[at] = invalidEvents(t, session.Roster, ref, m)
 				}
 				refused += refuseAll(t, m, events[at])
 				return nil
@@ -69,10 +69,10 @@ type headAt struct {
 }
 
 // progressKey identifies a machine's progress. It is the cache key for results of invalidEvents.
-type moment struct {
-	round   int
-	closed  bool
-	waiting string // members the machine is waiting for, separated by spaces
+type progressKey struct {
+	round         int
+	headsComplete bool
+	waiting       string // members the machine is waiting for, separated by spaces
 }
 
 // refuseAll checks that m rejects every event without changing state, and returns len(events).
@@ -91,7 +91,7 @@ func refuseAll(t *testing.T, m *party.Machine, events []schema.Event) int {
 }
 
 // invalidEvents returns events that m must reject in its current state.
-func wrongEvents(t *testing.T, roster *schema.Roster, ref *partytest.Reference, m *party.Machine) []schema.Event {
+func invalidEvents(t *testing.T, roster *schema.Roster, ref *partytest.Reference, m *party.Machine) []schema.Event {
 	t.Helper()
 	var events []schema.Event
 	for _, subject := range ref.Log.Order {
@@ -106,7 +106,7 @@ func wrongEvents(t *testing.T, roster *schema.Roster, ref *partytest.Reference, 
 			continue
 		}
 		if event.Head == nil {
-			events = append(events, changed(event))
+			events = append(events, corruptedPart(event))
 			continue
 		}
 		session, protocol := event, event
@@ -115,21 +115,21 @@ func wrongEvents(t *testing.T, roster *schema.Roster, ref *partytest.Reference, 
 		if !slices.Contains(m.Waiting(), event.Slot.From) {
 			events = append(events, event) // duplicate head
 		}
-		events = append(events, forged(t, roster, m, event)...)
+		events = append(events, forgedHeads(t, roster, m, event)...)
 	}
 	return events
 }
 
 // corruptedPart returns a copy of event with one bit flipped, so that the part no longer matches
 // its signed digest.
-func changed(event schema.Event) schema.Event {
+func corruptedPart(event schema.Event) schema.Event {
 	event.Raw = slices.Clone(event.Raw)
 	event.Raw[len(event.Raw)/2] ^= 1
 	return event
 }
 
 // forgedHeads returns correctly signed heads that a malicious member could send instead of honest.
-func forged(t *testing.T, roster *schema.Roster, m *party.Machine, honest schema.Event) []schema.Event {
+func forgedHeads(t *testing.T, roster *schema.Roster, m *party.Machine, honest schema.Event) []schema.Event {
 	t.Helper()
 	many := slices.Repeat([]schema.Ref{schema.NewRef("alice", []byte("x"))}, 1000)
 	next := honest.Slot
@@ -176,7 +176,7 @@ func TestStateAfterCheat(t *testing.T) {
 		for _, round := range roundsWithMessages(t, start) {
 			refused := 0
 			for _, to := range []int{party.Everybody, 0, 2} {
-				refused += refusals(t, start, func(name string, chunk party.Chunk) party.Chunk {
+				refused += countRefusals(t, start, func(name string, chunk party.Chunk) party.Chunk {
 					if name == round && chunk.To == to {
 						chunk.Data = bytes.Repeat([]byte{0xff}, len(chunk.Data))
 					}
@@ -204,7 +204,7 @@ func TestStateAfterWrongValue(t *testing.T) {
 	long.NoRace(t)
 	_, start := keygenSession(t)
 	for _, round := range []string{"moduli", "theta", "prove"} {
-		refused := refusals(t, start, func(name string, chunk party.Chunk) party.Chunk {
+		refused := countRefusals(t, start, func(name string, chunk party.Chunk) party.Chunk {
 			if name == round && chunk.To == party.Everybody {
 				chunk.Data = slices.Clone(chunk.Data)
 				chunk.Data[len(chunk.Data)-1] ^= 1
@@ -221,7 +221,7 @@ func TestStateAfterWrongValue(t *testing.T) {
 func roundsWithMessages(t *testing.T, start func(int, alteration) *party.Machine) []string {
 	t.Helper()
 	var names []string
-	refusals(t, start, func(name string, chunk party.Chunk) party.Chunk {
+	countRefusals(t, start, func(name string, chunk party.Chunk) party.Chunk {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -233,7 +233,7 @@ func roundsWithMessages(t *testing.T, start func(int, alteration) *party.Machine
 // countRefusals runs a session, with alter applied to bob's messages, until no party can make
 // progress. It returns the number of machines that fail, and checks that the failing operation
 // leaves their state unchanged.
-func refusals(t *testing.T, start func(int, alteration) *party.Machine, alter alteration) int {
+func countRefusals(t *testing.T, start func(int, alteration) *party.Machine, alter alteration) int {
 	t.Helper()
 	machines := []*party.Machine{start(0, nil), start(1, alter), start(2, nil), start(-1, nil)}
 	log, refused := partytest.NewLog(newWorld(t).roster), 0 // no replay: other tests cover these attacks

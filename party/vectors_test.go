@@ -26,7 +26,7 @@ func TestSecretsVectors(t *testing.T) {
 	}
 	found := make(map[string]string)
 	for i, row := range rows[1:] {
-		got := derived(t, row[:8])
+		got := deriveVector(t, row[:8])
 		if got != row[8] {
 			t.Errorf("row %d, %s: %s", i+1, strings.Join(row[:8], ","), got)
 		}
@@ -71,7 +71,7 @@ func TestRandomnessIsRefreshed(t *testing.T) {
 // deriveVector computes the hex-encoded secret for a test vector. The columns of row are party,
 // protocol, session, round, first transcript byte, first input byte, kind ("stream" or "shared with
 // <member>") and label.
-func derived(t *testing.T, row []string) string {
+func deriveVector(t *testing.T, row []string) string {
 	t.Helper()
 	var ids []*Identity
 	var members []schema.Member

@@ -6,7 +6,7 @@ import "testing"
 // back her own message, because it is long or the log has not delivered it. She must write either a
 // valid vote or none. An invalid vote would occupy her slot permanently and prevent her from voting
 // again.
-func TestVoteListsNobodyItself(t *testing.T) {
+func TestVoteDoesNotListVoter(t *testing.T) {
 	w := newBallot(t)
 	alice := w.reader(t, 0)
 	alice.NoPrefetch = true

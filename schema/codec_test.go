@@ -174,7 +174,7 @@ func TestEncodingByHand(t *testing.T) {
 	}
 }
 
-func TestDecodeRefusesOtherForms(t *testing.T) {
+func TestDecodeRejectsNonCanonicalEncodings(t *testing.T) {
 	const digest = "c4200100000000000000000000000000000000000000000000000000000000000000" // bin 8 with 32 bytes
 	// A head without its last three fields: Parts, Abort and Software.
 	const head = "97" + digest + "00" + digest + "00"

@@ -11,7 +11,7 @@ import (
 
 // drawDigestInput generates a label followed by parts. The alphabet is small, so that different
 // lists often have the same concatenation.
-func input(t *rapid.T, name string) []string {
+func drawDigestInput(t *rapid.T, name string) []string {
 	return rapid.SliceOfN(rapid.StringMatching("[ab\x00]{0,3}"), 1, 4).Draw(t, name)
 }
 
@@ -25,7 +25,7 @@ func digestOf(list []string) [32]byte {
 
 func TestDigestIsInjective(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := input(t, "a"), input(t, "b")
+		a, b := drawDigestInput(t, "a"), drawDigestInput(t, "b")
 		if (digestOf(a) == digestOf(b)) != reflect.DeepEqual(a, b) {
 			t.Fatalf("%q and %q: same digest %t", a, b, digestOf(a) == digestOf(b))
 		}

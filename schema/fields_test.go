@@ -11,7 +11,7 @@ import (
 // TestEveryFieldIsEncodedAndCompared checks that, in every manifest version, changing any field
 // changes the encoding and makes Compare fail. If the version does not encode the field, validation
 // must fail instead. New versions and fields are covered automatically.
-func TestEveryFieldCounts(t *testing.T) {
+func TestEveryFieldIsEncodedAndCompared(t *testing.T) {
 	versions := 0
 	for version := range uint8(math.MaxUint8) {
 		if VersionFeatures(version).Protocol == 0 {
@@ -47,9 +47,9 @@ func checkFields[M anyManifest](t *testing.T, sample M, validate func(M) error) 
 	if err := validate(sample); err != nil {
 		t.Fatalf("%T of protocol %d: %v", sample, sample.Protocol(), err)
 	}
-	for _, base := range slices.AppendSeq([]M{sample}, maps.Values(changed(t, sample))) {
+	for _, base := range slices.AppendSeq([]M{sample}, maps.Values(fieldMutations(t, sample))) {
 		encoding, fields := Encode(base), base.Fields()
-		for field, other := range changed(t, base) {
+		for field, other := range fieldMutations(t, base) {
 			encoded := !slices.Equal(encoding, Encode(other))
 			compared := errors.Is(Compare(fields, other.Fields(), "bob"), ErrDisagree)
 			refused := validate(base) != nil || validate(other) != nil

@@ -133,7 +133,7 @@ func FuzzDecodeAnnouncement(f *testing.F) {
 }
 
 // Without this test, a lost seed corpus would go unnoticed.
-func TestFuzzSeedsAreThere(t *testing.T) {
+func TestFuzzSeedsExist(t *testing.T) {
 	for _, target := range []string{
 		"FuzzParseSubject", "FuzzOpen", "FuzzOpenSigned", "FuzzDecodeEnvelope", "FuzzDecodeHead", "FuzzDecodePartBody",
 		"FuzzDecodeKeygenManifest", "FuzzDecodeAnnouncement",

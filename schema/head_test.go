@@ -82,7 +82,7 @@ func TestOpenAcceptsAnyPartOfAMember(t *testing.T) {
 }
 
 // wantOpenRejects fails the test unless Open rejects raw with ErrUntrusted.
-func refused(t *testing.T, roster *Roster, what, subject string, raw []byte) {
+func wantOpenRejects(t *testing.T, roster *Roster, what, subject string, raw []byte) {
 	t.Helper()
 	event, err := Open(subject, raw, roster)
 	if err == nil || event.Head != nil || event.Raw != nil {
@@ -107,10 +107,10 @@ func TestOpenBindsTheSubject(t *testing.T) {
 	} {
 		slot := headSlot()
 		move(&slot)
-		refused(t, roster, what, slot.Subject(), raw)
+		wantOpenRejects(t, roster, what, slot.Subject(), raw)
 	}
-	refused(t, roster, "no subject", "", raw)
-	refused(t, roster, "a wildcard", "risk.s1.keygen.*.all.alice.head", raw)
+	wantOpenRejects(t, roster, "no subject", "", raw)
+	wantOpenRejects(t, roster, "a wildcard", "risk.s1.keygen.*.all.alice.head", raw)
 	// In a part's slot, the same record is treated as an unverified part, not as a head.
 	event, err := Open("risk.s1.keygen.3.all.alice.0", raw, roster)
 	if err != nil || event.Head != nil {
@@ -121,8 +121,8 @@ func TestOpenBindsTheSubject(t *testing.T) {
 func TestOpenRefusesOtherSigners(t *testing.T) {
 	roster := testRoster(t)
 	subject := headSlot().Subject()
-	refused(t, roster, "signed by bob", subject, SignHead(headSlot(), sampleHead, signer("bob")))
-	refused(t, roster, "signed by a stranger", subject, SignHead(headSlot(), sampleHead, signer("mallory")))
+	wantOpenRejects(t, roster, "signed by bob", subject, SignHead(headSlot(), sampleHead, signer("bob")))
+	wantOpenRejects(t, roster, "signed by a stranger", subject, SignHead(headSlot(), sampleHead, signer("mallory")))
 	payload := Encode(sampleHead)
 	seal := func(version uint8, text []byte) []byte {
 		return Encode(envelope{Protocol: version, Payload: payload,
@@ -131,14 +131,14 @@ func TestOpenRefusesOtherSigners(t *testing.T) {
 	if _, err := Open(subject, seal(Protocol, signedText(Protocol, subject, payload)), roster); err != nil {
 		t.Errorf("the control: %v", err)
 	}
-	refused(t, roster, "another protocol than was signed", subject, seal(Protocol+1, signedText(Protocol, subject, payload)))
+	wantOpenRejects(t, roster, "another protocol than was signed", subject, seal(Protocol+1, signedText(Protocol, subject, payload)))
 	other, err := Open(subject, seal(Protocol6+1, signedText(Protocol6+1, subject, payload)), roster)
 	if err != nil || !reflect.DeepEqual(other.Head, &Head{Protocol: Protocol6 + 1}) {
 		t.Errorf("a head of another protocol: %+v, %v", other.Head, err)
 	}
-	refused(t, roster, "the payload alone is signed", subject, seal(Protocol, payload))
-	refused(t, roster, "no purpose is signed", subject, seal(Protocol, append([]byte(subject+"\n"), payload...)))
-	refused(t, roster, "no signature", subject, Encode(envelope{Protocol: Protocol, Payload: payload}))
+	wantOpenRejects(t, roster, "the payload alone is signed", subject, seal(Protocol, payload))
+	wantOpenRejects(t, roster, "no purpose is signed", subject, seal(Protocol, append([]byte(subject+"\n"), payload...)))
+	wantOpenRejects(t, roster, "no signature", subject, Encode(envelope{Protocol: Protocol, Payload: payload}))
 }
 
 // Open must reject a signature whose scalar s is replaced by s + L, where L is the group order (RFC
@@ -152,7 +152,7 @@ func TestOpenRefusesMalleatedSignatures(t *testing.T) {
 		sum := int(s[i]) + int(order[i]) + carry
 		s[i], carry = byte(sum), sum>>8
 	}
-	refused(t, roster, "s + L", headSlot().Subject(), raw)
+	wantOpenRejects(t, roster, "s + L", headSlot().Subject(), raw)
 }
 
 func TestOpenRefusesEveryChangedByte(t *testing.T) {
@@ -163,11 +163,11 @@ func TestOpenRefusesEveryChangedByte(t *testing.T) {
 		for _, flip := range []byte{1, 2, 0x10, 0x80, 0xff} {
 			changed := bytes.Clone(raw)
 			changed[at] ^= flip
-			refused(t, roster, "a changed byte", subject, changed)
+			wantOpenRejects(t, roster, "a changed byte", subject, changed)
 		}
-		refused(t, roster, "a prefix", subject, raw[:at])
+		wantOpenRejects(t, roster, "a prefix", subject, raw[:at])
 	}
-	refused(t, roster, "a byte more", subject, append(bytes.Clone(raw), 0))
+	wantOpenRejects(t, roster, "a byte more", subject, append(bytes.Clone(raw), 0))
 }
 
 // TestLargestHeads checks that the largest head, page, vote and abort each fit in a record, even
@@ -206,7 +206,7 @@ func TestOpenCapsTheSizeOfAHead(t *testing.T) {
 	payload := make([]byte, MaxHead) // the signature is valid, but the record is too large
 	big := envelope{Protocol: Protocol, Payload: payload}
 	big.Signature = [64]byte(ed25519.Sign(signer("alice"), signedText(Protocol, headSlot().Subject(), payload)))
-	bytes := allocated(func() { refused(t, testRoster(t), "an oversized head", headSlot().Subject(), Encode(big)) })
+	bytes := allocated(func() { wantOpenRejects(t, testRoster(t), "an oversized head", headSlot().Subject(), Encode(big)) })
 	if floor := allocated(func() { Encode(big) }); bytes > floor+1<<20 {
 		t.Errorf("refusing an oversized head allocates %d bytes", bytes-floor)
 	}
@@ -250,7 +250,7 @@ func TestOpenRefusesMalformedHeads(t *testing.T) {
 		"a version too long":             {Software: strings.Repeat("1", maxSoftware+1)},
 		"a version with an escape":       {Software: "\x1b[2J"},
 	} {
-		refused(t, roster, what, headSlot().Subject(), SignHead(headSlot(), head, signer("alice")))
+		wantOpenRejects(t, roster, what, headSlot().Subject(), SignHead(headSlot(), head, signer("alice")))
 	}
 	for what, head := range map[string]Head{
 		"nothing":                  {},
@@ -279,7 +279,7 @@ func TestOpenRefusesMalformedHeads(t *testing.T) {
 		"a page with a version":        {Kind: Page, Parts: []Ref{ref("bob", 1)}, Software: "1"},
 		"an empty page":                {Kind: Page},
 	} {
-		refused(t, roster, what, page.Subject(), SignHead(page, head, signer("alice")))
+		wantOpenRejects(t, roster, what, page.Subject(), SignHead(page, head, signer("alice")))
 	}
 }
 
@@ -312,7 +312,7 @@ func TestSameHead(t *testing.T) {
 	}
 }
 
-func TestSignHeadPanicsOnThePartOfAMessage(t *testing.T) {
+func TestSignHeadPanicsOnPartSlot(t *testing.T) {
 	slot := headSlot()
 	slot.Part = 0
 	wantPanic(t, "a head in part 0", func() { SignHead(slot, Head{}, signer("alice")) })

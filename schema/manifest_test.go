@@ -164,7 +164,7 @@ func TestValidateThreshold(t *testing.T) {
 }
 
 // fieldMutations maps each field name to a copy of manifest in which only that field is changed.
-func changed[M any](t *testing.T, manifest M) map[string]M {
+func fieldMutations[M any](t *testing.T, manifest M) map[string]M {
 	t.Helper()
 	out := map[string]M{}
 	for i := range reflect.TypeFor[M]().NumField() {
@@ -211,7 +211,7 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 	if err := Compare(own, manifest.Fields(), "bob"); err != nil {
 		t.Errorf("a manifest differs from itself: %v", err)
 	}
-	for name, other := range changed(t, manifest) {
+	for name, other := range fieldMutations(t, manifest) {
 		theirs := other.Fields()
 		var differs []int
 		for i := range min(len(own), len(theirs)) {

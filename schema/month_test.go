@@ -23,7 +23,7 @@ func TestMonthEventEncoding(t *testing.T) {
 	if got := encodeHead(sampleMonthHead()); string(got) != want {
 		t.Fatalf("%q", got)
 	}
-	if got := reopen(t, noteSlot, Protocol6, []byte(want)); !reflect.DeepEqual(got, sampleMonthHead()) {
+	if got := signAndOpen(t, noteSlot, Protocol6, []byte(want)); !reflect.DeepEqual(got, sampleMonthHead()) {
 		t.Errorf("it is read as %+v", got)
 	}
 }
@@ -48,7 +48,7 @@ func TestInvalidMonthEvents(t *testing.T) {
 	} {
 		head, slot := monthHead{Kind: Noted, Event: *sampleMonthHead().Month}, noteSlot
 		spoil(&head, &slot)
-		if got := reopen(t, slot, Protocol6, Encode(head)); !reflect.DeepEqual(got, Head{Protocol: Protocol6}) {
+		if got := signAndOpen(t, slot, Protocol6, Encode(head)); !reflect.DeepEqual(got, Head{Protocol: Protocol6}) {
 			t.Errorf("%s: it is read as %+v", name, got)
 		}
 	}
@@ -61,7 +61,7 @@ func FuzzMonthEvent(f *testing.F) {
 		if len(payload) > MaxHead/2 {
 			t.Skip()
 		}
-		head := reopen(t, noteSlot, Protocol6, payload)
+		head := signAndOpen(t, noteSlot, Protocol6, payload)
 		if head.Month != nil && (!bytes.Equal(encodeHead(head), payload) || len(payload) > 256) {
 			t.Errorf("%q is read as %+v", payload, head.Month)
 		}

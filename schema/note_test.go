@@ -14,7 +14,7 @@ var (
 )
 
 // signAndOpen signs payload as alice and returns the head that Open decodes from it.
-func reopen(t *testing.T, slot Slot, protocol uint8, payload []byte) Head {
+func signAndOpen(t *testing.T, slot Slot, protocol uint8, payload []byte) Head {
 	t.Helper()
 	signature := ed25519.Sign(signer("alice"), signedText(protocol, slot.Subject(), payload))
 	event, err := Open(slot.Subject(), Encode(envelope{protocol, payload, [64]byte(signature)}), testRoster(t))
@@ -38,7 +38,7 @@ func TestNotesInBothForms(t *testing.T) {
 			Protocol:  {Abort: &Abort{Reason: text}},
 			Protocol6: {Protocol: Protocol6, Kind: Noted, Note: &note},
 		} {
-			if got := reopen(t, noteSlot, protocol, encodeHead(head)); got.Note == nil || *got.Note != note {
+			if got := signAndOpen(t, noteSlot, protocol, encodeHead(head)); got.Note == nil || *got.Note != note {
 				t.Errorf("protocol %d: %q is read as %+v", protocol, text, got.Note)
 			}
 		}
@@ -58,7 +58,7 @@ func TestAbortCodes(t *testing.T) {
 		{Protocol6, "the log RISK may be deleted", "", ""},
 	} {
 		head := Head{Protocol: c.protocol, Abort: &Abort{Reason: c.reason, Code: c.code}}
-		if got := reopen(t, noteSlot, c.protocol, encodeHead(head)); got.Abort.Code != c.want || got.Note != nil {
+		if got := signAndOpen(t, noteSlot, c.protocol, encodeHead(head)); got.Abort.Code != c.want || got.Note != nil {
 			t.Errorf("%+v: %+v, %+v", c, got.Abort, got.Note)
 		}
 	}
@@ -92,7 +92,7 @@ func TestInvalidHeadsOfProtocol6(t *testing.T) {
 		"kind in protocol 5": {noteSlot, 5, Encode(noted)},
 		"code in protocol 5": {noteSlot, 5, encodeHead(sampleAbort6)},
 	} {
-		if got := reopen(t, c.slot, c.protocol, c.payload); !reflect.DeepEqual(got, Head{Protocol: c.protocol}) {
+		if got := signAndOpen(t, c.slot, c.protocol, c.payload); !reflect.DeepEqual(got, Head{Protocol: c.protocol}) {
 			t.Errorf("%s is read as %+v", name, got)
 		}
 	}

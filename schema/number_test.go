@@ -142,7 +142,7 @@ func TestIntsRefuse(t *testing.T) {
 	}
 }
 
-func TestIntWidthIsTheLeast(t *testing.T) {
+func TestIntWidthIsMinimal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		bits := rapid.IntRange(1, 200).Draw(t, "bits")
 		bound := bigs(bits).Draw(t, "bound")
@@ -156,7 +156,7 @@ func TestIntWidthIsTheLeast(t *testing.T) {
 	})
 }
 
-func TestAppendPanicsOnWhatDoesNotFit(t *testing.T) {
+func TestAppendPanicsOutOfRange(t *testing.T) {
 	for _, width := range []int{1, 2, 16} {
 		wantPanic(t, "a negative integer", func() { AppendUint(nil, big.NewInt(-1), width) })
 		wantPanic(t, "an integer too long", func() { AppendUint(nil, pow2(8*width), width) })

@@ -84,7 +84,7 @@ func read(path string) (c contents, err error) {
 	return c, log.Close()
 }
 
-func bytesOf(t testing.TB, path string) []byte {
+func mustReadFile(t testing.TB, path string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -98,7 +98,7 @@ func TestRoundTrip(t *testing.T) {
 	if got, err := read(path); err != nil || !reflect.DeepEqual(got, sample()) {
 		t.Errorf("read %v, %v", got, err)
 	}
-	if !bytes.Equal(bytesOf(t, path), bytesOf(t, write(t, sample()))) {
+	if !bytes.Equal(mustReadFile(t, path), mustReadFile(t, write(t, sample()))) {
 		t.Error("the same contents give other bytes")
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode() != 0o600 {
@@ -115,7 +115,7 @@ func TestRoundTrip(t *testing.T) {
 func TestGolden(t *testing.T) {
 	const golden = "testdata/golden.tar.gz"
 	if *rewrite {
-		if err := os.WriteFile(golden, bytesOf(t, write(t, sample())), 0o644); err != nil {
+		if err := os.WriteFile(golden, mustReadFile(t, write(t, sample())), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -157,7 +157,7 @@ func TestTar(t *testing.T) {
 		t.Errorf("tar extracts the modification time %s", got)
 	}
 	for i, r := range c.records {
-		if !bytes.Equal(bytesOf(t, filepath.Join(folder, names[i+2])), r.Data) {
+		if !bytes.Equal(mustReadFile(t, filepath.Join(folder, names[i+2])), r.Data) {
 			t.Errorf("tar extracts other bytes for %s", names[i+2])
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // randomRecords returns count records of size random bytes each, to simulate ciphertext.
-func random(count, size int) (records []bus.Record) {
+func randomRecords(count, size int) (records []bus.Record) {
 	for i := range count {
 		data := make([]byte, size)
 		rand.Read(data) // never fails
@@ -27,7 +27,7 @@ func random(count, size int) (records []bus.Record) {
 // auditor's work.
 func BenchmarkOpen(b *testing.B) {
 	const count, size = 256, 512 << 10
-	path := write(b, contents{records: random(count, size)})
+	path := write(b, contents{records: randomRecords(count, size)})
 	var opening, hashing time.Duration
 	for b.Loop() {
 		begun := time.Now()

@@ -22,7 +22,7 @@ import (
 )
 
 // gunzipMembers returns the decompressed content of each gzip member of file.
-func split(t testing.TB, file []byte) (members [][]byte) {
+func gunzipMembers(t testing.TB, file []byte) (members [][]byte) {
 	t.Helper()
 	in := bufio.NewReader(bytes.NewReader(file))
 	for {
@@ -44,7 +44,7 @@ func split(t testing.TB, file []byte) (members [][]byte) {
 
 // gzipMembers returns a file with one gzip member per argument. Unlike archive.Create, it
 // compresses the data.
-func join(members ...[]byte) []byte {
+func gzipMembers(members ...[]byte) []byte {
 	var file bytes.Buffer
 	w := gzip.NewWriter(nil)
 	for _, plain := range members {
@@ -56,7 +56,7 @@ func join(members ...[]byte) []byte {
 }
 
 // tarEntry encodes header and data as a tar entry.
-func tarred(t testing.TB, header tar.Header, data string) []byte {
+func tarEntry(t testing.TB, header tar.Header, data string) []byte {
 	t.Helper()
 	var plain bytes.Buffer
 	w := tar.NewWriter(&plain)
@@ -74,8 +74,8 @@ func tarred(t testing.TB, header tar.Header, data string) []byte {
 }
 
 // fileEntry returns a tar entry for a regular file.
-func file(t testing.TB, name, data string) []byte {
-	return tarred(t, tar.Header{Name: name, Typeflag: tar.TypeReg}, data)
+func fileEntry(t testing.TB, name, data string) []byte {
+	return tarEntry(t, tar.Header{Name: name, Typeflag: tar.TypeReg}, data)
 }
 
 // readBytes writes content to path and reads it back as an archive.
@@ -96,7 +96,7 @@ func small() contents {
 func TestTruncated(t *testing.T) {
 	t.Parallel()
 	path := write(t, small())
-	for size := len(bytesOf(t, path)) - 1; size >= 0; size-- {
+	for size := len(mustReadFile(t, path)) - 1; size >= 0; size-- {
 		if err := os.Truncate(path, int64(size)); err != nil {
 			t.Fatal(err)
 		}
@@ -112,8 +112,8 @@ func TestTruncated(t *testing.T) {
 // or one bit per byte if slow tests are disabled.
 func TestFlippedBits(t *testing.T) {
 	t.Parallel()
-	stored := bytesOf(t, write(t, small()))
-	for step, content := range map[int][]byte{9: stored, 1: join(split(t, stored)...)} { // step is in bits
+	stored := mustReadFile(t, write(t, small()))
+	for step, content := range map[int][]byte{9: stored, 1: gzipMembers(gunzipMembers(t, stored)...)} { // step is in bits
 		path := filepath.Join(t.TempDir(), "flipped")
 		file, err := os.Create(path)
 		if err != nil {
@@ -143,17 +143,17 @@ func TestFlippedBits(t *testing.T) {
 }
 
 // TestInvalidEntries checks that Open rejects misplaced, duplicate and malformed entries.
-func TestEntries(t *testing.T) {
+func TestInvalidEntries(t *testing.T) {
 	const a, b = "risk.s.keygen.0.all.a.head", "risk.s.keygen.0.all.b.head"
 	var (
 		end    = make([]byte, 1024)
-		doc    = file(t, "consortium.yaml", "text")
-		first  = file(t, "log/000000000001/"+a, "1")
-		second = file(t, "log/000000000002/"+b, "2")
-		part   = file(t, "parts/c", "3")
+		doc    = fileEntry(t, "consortium.yaml", "text")
+		first  = fileEntry(t, "log/000000000001/"+a, "1")
+		second = fileEntry(t, "log/000000000002/"+b, "2")
+		part   = fileEntry(t, "parts/c", "3")
 	)
 	path := filepath.Join(t.TempDir(), "file")
-	if got, err := readBytes(t, path, join(doc, first, part, second, end)); err != nil || len(got.records) != 3 {
+	if got, err := readBytes(t, path, gzipMembers(doc, first, part, second, end)); err != nil || len(got.records) != 3 {
 		t.Fatalf("%v, %v", got, err)
 	}
 	for _, c := range []struct {
@@ -167,12 +167,12 @@ func TestEntries(t *testing.T) {
 		{"two ends", [][]byte{doc, end, end}, "entry 2: damaged: unexpected data after the end"},
 		{"a record after the end", [][]byte{doc, first, end, second}, "entry 3: damaged: unexpected data after the end"},
 		{"a record twice", [][]byte{first, first, end}, `entry 2 ("log/000000000001/` + a + `"): damaged: ` + a + ` occurs twice`},
-		{"a subject twice", [][]byte{first, file(t, "parts/"+a, "1"), end}, a + " occurs twice"},
+		{"a subject twice", [][]byte{first, fileEntry(t, "parts/"+a, "1"), end}, a + " occurs twice"},
 		{"a part twice", [][]byte{part, first, part, end}, "c occurs twice"},
-		{"a head among the parts", [][]byte{file(t, "parts/"+a, "1"), end}, a + " is a head, but has no sequence number"},
-		{"a part among the heads", [][]byte{file(t, "log/000000000001/c", "1"), end}, "c is a part, but has the sequence number 1"},
+		{"a head among the parts", [][]byte{fileEntry(t, "parts/"+a, "1"), end}, a + " is a head, but has no sequence number"},
+		{"a part among the heads", [][]byte{fileEntry(t, "log/000000000001/c", "1"), end}, "c is a part, but has the sequence number 1"},
 		{"heads exchanged", [][]byte{second, first, end}, "head 1 (" + a + ") comes after head 2"},
-		{"a number twice", [][]byte{first, file(t, "log/000000000001/"+b, "1"), end}, "head 1 (" + b + ") comes after head 1"},
+		{"a number twice", [][]byte{first, fileEntry(t, "log/000000000001/"+b, "1"), end}, "head 1 (" + b + ") comes after head 1"},
 		{"a document twice", [][]byte{doc, doc, end}, "consortium.yaml occurs twice"},
 		{"a document after a record", [][]byte{first, doc, end}, "unexpected document after"},
 		{"an empty member", [][]byte{doc, {}, end}, "entry 2: damaged: invalid tar entry"},
@@ -180,14 +180,14 @@ func TestEntries(t *testing.T) {
 		{"no padding", [][]byte{first[:513], end}, "size does not match its header"},
 		{"less data than announced", [][]byte{first[:512], end}, "size does not match its header"},
 		{"other padding", [][]byte{append(slices.Clone(first[:1023]), 1), end}, "size does not match its header"},
-		{"a folder", [][]byte{tarred(t, tar.Header{Name: "log/", Typeflag: tar.TypeDir}, ""), end}, "not a regular file"},
-		{"a link", [][]byte{tarred(t, tar.Header{Name: "x", Linkname: "/", Typeflag: tar.TypeSymlink}, ""), end}, "not a regular file"},
-		{"an unknown key", [][]byte{tarred(t, tar.Header{Name: "x", Typeflag: tar.TypeReg, PAXRecords: map[string]string{"A.b": "c"}}, ""), end}, `unknown key "A.b"`},
-		{"an empty record", [][]byte{file(t, "parts/a", ""), end}, "record a has 0 bytes"},
-		{"a large record", [][]byte{file(t, "parts/a", strings.Repeat("x", bus.MaxRecord+1)), end}, "record a has 2097153 bytes"},
-		{"a large document", [][]byte{file(t, "a", strings.Repeat("x", 1<<20+1)), end}, "document a has 1048577 bytes"},
+		{"a folder", [][]byte{tarEntry(t, tar.Header{Name: "log/", Typeflag: tar.TypeDir}, ""), end}, "not a regular file"},
+		{"a link", [][]byte{tarEntry(t, tar.Header{Name: "x", Linkname: "/", Typeflag: tar.TypeSymlink}, ""), end}, "not a regular file"},
+		{"an unknown key", [][]byte{tarEntry(t, tar.Header{Name: "x", Typeflag: tar.TypeReg, PAXRecords: map[string]string{"A.b": "c"}}, ""), end}, `unknown key "A.b"`},
+		{"an empty record", [][]byte{fileEntry(t, "parts/a", ""), end}, "record a has 0 bytes"},
+		{"a large record", [][]byte{fileEntry(t, "parts/a", strings.Repeat("x", bus.MaxRecord+1)), end}, "record a has 2097153 bytes"},
+		{"a large document", [][]byte{fileEntry(t, "a", strings.Repeat("x", 1<<20+1)), end}, "document a has 1048577 bytes"},
 	} {
-		_, err := readBytes(t, path, join(c.members...))
+		_, err := readBytes(t, path, gzipMembers(c.members...))
 		if !errors.Is(err, archive.ErrDamaged) || !strings.HasPrefix(err.Error(), path) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.name, err)
 		}
@@ -198,7 +198,7 @@ func TestEntries(t *testing.T) {
 		"./parts/a", "private/a", ".hidden", "-x", "a b", "a\nb", "/a", "../a", strings.Repeat("a", 101),
 		"log/99999999999999999999/" + a,
 	} {
-		if _, err := readBytes(t, path, join(file(t, name, "data"), end)); !errors.Is(err, archive.ErrDamaged) || strings.Contains(err.Error(), "\n") {
+		if _, err := readBytes(t, path, gzipMembers(fileEntry(t, name, "data"), end)); !errors.Is(err, archive.ErrDamaged) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("an entry named %q: %v", name, err)
 		}
 	}
@@ -206,9 +206,9 @@ func TestEntries(t *testing.T) {
 
 // TestDecompressionBomb checks that Open uses bounded memory on a small file that expands to a huge
 // one.
-func TestBomb(t *testing.T) {
+func TestDecompressionBomb(t *testing.T) {
 	long.NoRace(t)
-	bomb := join(make([]byte, 64<<20))
+	bomb := gzipMembers(make([]byte, 64<<20))
 	path := filepath.Join(t.TempDir(), "bomb")
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -225,13 +225,13 @@ func TestBomb(t *testing.T) {
 func TestManyDocuments(t *testing.T) {
 	var members [][]byte
 	for i := range 65 {
-		members = append(members, file(t, fmt.Sprint(i), ""))
+		members = append(members, fileEntry(t, fmt.Sprint(i), ""))
 	}
 	path, end := filepath.Join(t.TempDir(), "file"), make([]byte, 1024)
-	if _, err := readBytes(t, path, join(append(members[:64:64], end)...)); err != nil {
+	if _, err := readBytes(t, path, gzipMembers(append(members[:64:64], end)...)); err != nil {
 		t.Errorf("64 documents: %v", err)
 	}
-	if _, err := readBytes(t, path, join(append(members, end)...)); !errors.Is(err, archive.ErrDamaged) {
+	if _, err := readBytes(t, path, gzipMembers(append(members, end)...)); !errors.Is(err, archive.ErrDamaged) {
 		t.Errorf("65 documents: %v", err)
 	}
 }
@@ -247,7 +247,7 @@ func TestUnreadable(t *testing.T) {
 }
 
 // fixChecksums recomputes the checksums of all tar headers in plain.
-func sum(plain []byte) {
+func fixChecksums(plain []byte) {
 	for header := range slices.Chunk(plain, 512) {
 		if len(header) < 512 || string(header[257:262]) != "ustar" {
 			continue
@@ -267,15 +267,15 @@ func FuzzOpen(f *testing.F) {
 	separator := []byte("<next>")
 	for _, r := range sample().records {
 		c := contents{sample().documents[:1], []bus.Record{r}}
-		f.Add(bytes.Join(split(f, bytesOf(f, write(f, c))), separator))
+		f.Add(bytes.Join(gunzipMembers(f, mustReadFile(f, write(f, c))), separator))
 	}
 	f.Fuzz(func(t *testing.T, input []byte) {
 		members := bytes.Split(bytes.Clone(input), separator)
 		for _, plain := range members {
-			sum(plain)
+			fixChecksums(plain)
 		}
 		path := filepath.Join(t.TempDir(), "fuzz")
-		got, err := readBytes(t, path, join(members...))
+		got, err := readBytes(t, path, gzipMembers(members...))
 		if err != nil {
 			if !errors.Is(err, archive.ErrDamaged) {
 				t.Fatal(err)

@@ -128,7 +128,7 @@ func TestClose(t *testing.T) {
 }
 
 // Open stops at the first error from its callback and returns it.
-func TestEachFails(t *testing.T) {
+func TestOpenReturnsCallbackError(t *testing.T) {
 	failed, calls := errors.New("failed"), 0
 	_, err := archive.Open(write(t, sample()), func(bus.Record) error { calls++; return failed })
 	if err != failed || calls != 1 {
@@ -140,7 +140,7 @@ func TestEachFails(t *testing.T) {
 func TestChangedFile(t *testing.T) {
 	path := write(t, sample())
 	log := open(t, path)
-	if err := os.WriteFile(path, bytesOf(t, write(t, contents{records: sample().records[1:]})), 0o600); err != nil {
+	if err := os.WriteFile(path, mustReadFile(t, write(t, contents{records: sample().records[1:]})), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range sample().records {

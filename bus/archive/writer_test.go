@@ -24,9 +24,9 @@ func create(t *testing.T, path string, documents []archive.Document) *archive.Wr
 }
 
 // An export that was closed before it finished resumes with the next record.
-func TestGoOnAfterClose(t *testing.T) {
+func TestResumeAfterClose(t *testing.T) {
 	c := sample()
-	want := bytesOf(t, write(t, c))
+	want := mustReadFile(t, write(t, c))
 	path := filepath.Join(t.TempDir(), "file")
 	for i, r := range c.records {
 		w := create(t, path, c.documents)
@@ -38,16 +38,16 @@ func TestGoOnAfterClose(t *testing.T) {
 		}
 	}
 	finish(t, create(t, path, c.documents), nil)
-	if !bytes.Equal(bytesOf(t, path), want) {
+	if !bytes.Equal(mustReadFile(t, path), want) {
 		t.Error("an export in parts gives other bytes than one in one go")
 	}
 }
 
 // An export killed at any point resumes after the last complete record. Adding records that it
 // already contains is harmless.
-func TestGoOnAfterCrash(t *testing.T) {
+func TestResumeAfterCrash(t *testing.T) {
 	c := sample()
-	want := bytesOf(t, write(t, c))
+	want := mustReadFile(t, write(t, c))
 	for size := len(want); size >= 0; size -= 317 {
 		for _, rest := range []string{"", "not written yet"} {
 			path := filepath.Join(t.TempDir(), "file")
@@ -55,7 +55,7 @@ func TestGoOnAfterCrash(t *testing.T) {
 				t.Fatal(err)
 			}
 			finish(t, create(t, path, c.documents), c.records)
-			if !bytes.Equal(bytesOf(t, path), want) {
+			if !bytes.Equal(mustReadFile(t, path), want) {
 				t.Errorf("an export that was interrupted after %d bytes gives other bytes", size)
 			}
 		}
@@ -63,7 +63,7 @@ func TestGoOnAfterCrash(t *testing.T) {
 }
 
 // An unfinished export is discarded, not resumed, if its documents differ from the new ones.
-func TestOtherDocuments(t *testing.T) {
+func TestDifferentDocumentsRestartExport(t *testing.T) {
 	c := sample()
 	for name, documents := range map[string][]archive.Document{
 		"none": nil, "fewer": c.documents[:1], "other data": {{Name: "consortium.yaml", Data: []byte("x")}, c.documents[1]},
@@ -78,7 +78,7 @@ func TestOtherDocuments(t *testing.T) {
 			t.Errorf("%s: the export goes on with another one", name)
 		}
 		finish(t, w, c.records)
-		if !bytes.Equal(bytesOf(t, path), bytesOf(t, write(t, c))) {
+		if !bytes.Equal(mustReadFile(t, path), mustReadFile(t, write(t, c))) {
 			t.Errorf("%s: something is left of the first export", name)
 		}
 	}
@@ -96,7 +96,7 @@ func TestNothingIsOverwritten(t *testing.T) {
 			t.Errorf("%s = %v", name, err)
 		}
 	}
-	if got := bytesOf(t, path); string(got) != "old" {
+	if got := mustReadFile(t, path); string(got) != "old" {
 		t.Errorf("the file holds %q", got)
 	}
 	// The export is not lost: it can be finished once the name is free.
@@ -118,15 +118,15 @@ func TestOneExportAtATime(t *testing.T) {
 
 // If an export is killed just before it removes the .part file, that file remains as a hard link to
 // the finished archive. A later export must not write to it.
-func TestFinishedUnderBothNames(t *testing.T) {
+func TestLeftoverLinkToFinishedArchive(t *testing.T) {
 	finished := write(t, sample())
-	want := bytesOf(t, finished)
+	want := mustReadFile(t, finished)
 	path := filepath.Join(filepath.Dir(finished), "other")
 	if err := os.Link(finished, path+".part"); err != nil {
 		t.Fatal(err)
 	}
 	finish(t, create(t, path, nil), nil)
-	if !bytes.Equal(bytesOf(t, finished), want) {
+	if !bytes.Equal(mustReadFile(t, finished), want) {
 		t.Error("a finished file was changed")
 	}
 }

@@ -89,7 +89,7 @@ func TestRoutes(t *testing.T) {
 
 // newCertificate creates a certificate from a template modified by change. It is signed by parent,
 // or self-signed if parent is nil.
-func made(t *testing.T, parent *tls.Certificate, change func(*x509.Certificate)) tls.Certificate {
+func newCertificate(t *testing.T, parent *tls.Certificate, change func(*x509.Certificate)) tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -120,14 +120,14 @@ func TestCheck(t *testing.T) {
 	authority := func(c *x509.Certificate) {
 		c.IsCA, c.BasicConstraintsValid, c.KeyUsage, c.ExtKeyUsage = true, true, x509.KeyUsageCertSign, nil
 	}
-	root := made(t, nil, authority)
-	between := made(t, &root, authority)
+	root := newCertificate(t, nil, authority)
+	intermediate := newCertificate(t, &root, authority)
 	roots := x509.NewCertPool()
 	roots.AddCert(root.Leaf)
-	full := made(t, &between, func(*x509.Certificate) {})
-	alone := full
-	full.Certificate = append(full.Certificate[:1:1], between.Certificate...)
-	signed := func(change func(*x509.Certificate)) tls.Certificate { return made(t, &root, change) }
+	full := newCertificate(t, &intermediate, func(*x509.Certificate) {})
+	leafOnly := full
+	full.Certificate = append(full.Certificate[:1:1], intermediate.Certificate...)
+	signed := func(change func(*x509.Certificate)) tls.Certificate { return newCertificate(t, &root, change) }
 	use := Use{Hosts: []string{"nats.example.com"}, Roots: roots}
 	route := use
 	route.Route = true
@@ -145,7 +145,7 @@ func TestCheck(t *testing.T) {
 		"ended":                 {use, full, now.AddDate(1, 0, 1), "it expired at 2027-03-04 05:06 UTC: renew it", ""},
 		"not yet":               {use, full, now.AddDate(0, 0, -1), "check this machine's clock", ""},
 		"another host":          {Use{Hosts: []string{"example.com"}, Roots: roots}, full, now, "subjectAltName", ""},
-		"no intermediate":       {use, alone, now, "append the intermediate certificates to", ""},
+		"no intermediate":       {use, leafOnly, now, "append the intermediate certificates to", ""},
 		"a CA that is not said": {Use{Hosts: use.Hosts}, full, now, "", "give all parties the CA's certificate (ca)"},
 		"for clients": {use, signed(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} }), now,
 			"extended key usage serverAuth", ""},

@@ -13,7 +13,7 @@ import (
 )
 
 // CreateAll creates either all files or none, and removes its new folder on failure.
-func TestNewFiles(t *testing.T) {
+func TestCreateAll(t *testing.T) {
 	t.Chdir(t.TempDir())
 	files := []File{{Path: "a", Data: []byte("1"), Mode: Public}, {Path: "b", Data: []byte("2"), Mode: Secret}}
 	if err := CreateAll("new/folder", files); err != nil {
@@ -50,7 +50,7 @@ func TestCreate(t *testing.T) {
 		if text, err := os.ReadFile(path); err != nil || string(text) != "text" {
 			t.Errorf("%q, %v", text, err)
 		}
-		alone(t, folder, "file")
+		wantOnlyEntries(t, folder, "file")
 	}
 }
 
@@ -70,7 +70,7 @@ func TestCreateInTheCurrentFolder(t *testing.T) {
 	if err := Create("file", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	alone(t, ".", "file")
+	wantOnlyEntries(t, ".", "file")
 }
 
 // Create does not replace an existing file, symlink or folder.
@@ -85,7 +85,7 @@ func TestCreateOverwritesNothing(t *testing.T) {
 	}
 	for _, path := range []string{file, link, dir} {
 		err := Create(path, []byte("new"), 0o600)
-		says(t, err, path, "already exists and will not be overwritten", "choose another name")
+		wantError(t, err, path, "already exists and will not be overwritten", "choose another name")
 		if !errors.Is(err, fs.ErrExist) {
 			t.Errorf("%v is not fs.ErrExist", err)
 		}
@@ -93,13 +93,13 @@ func TestCreateOverwritesNothing(t *testing.T) {
 	if text, err := os.ReadFile(file); err != nil || string(text) != "old" {
 		t.Errorf("%q, %v", text, err)
 	}
-	alone(t, folder, "file", "link", "dir")
-	says(t, Create(filepath.Join(file, "below"), nil, 0o600), "cannot write "+file+"/below")
-	says(t, Create(filepath.Join(folder, "missing", "file"), nil, 0o600), "cannot write", "missing/file")
+	wantOnlyEntries(t, folder, "file", "link", "dir")
+	wantError(t, Create(filepath.Join(file, "below"), nil, 0o600), "cannot write "+file+"/below")
+	wantError(t, Create(filepath.Join(folder, "missing", "file"), nil, 0o600), "cannot write", "missing/file")
 }
 
 // Exactly one of several concurrent Create calls succeeds, and its file is complete.
-func TestCreateAtOnce(t *testing.T) {
+func TestCreateConcurrently(t *testing.T) {
 	folder := t.TempDir()
 	path := filepath.Join(folder, "file")
 	var won atomic.Int32
@@ -120,11 +120,11 @@ func TestCreateAtOnce(t *testing.T) {
 	if err != nil || won.Load() != 1 || len(text) != 10000 || len(bytes.Trim(text, string(text[:1]))) > 0 {
 		t.Errorf("%d won, and left %d bytes, %v", won.Load(), len(text), err)
 	}
-	alone(t, folder, "file")
+	wantOnlyEntries(t, folder, "file")
 }
 
 // wantError checks that err's message is a single line containing all fragments.
-func says(t testing.TB, err error, fragments ...string) {
+func wantError(t testing.TB, err error, fragments ...string) {
 	t.Helper()
 	if err == nil {
 		t.Errorf("accepted: want an error with %q", fragments)
@@ -141,7 +141,7 @@ func says(t testing.TB, err error, fragments ...string) {
 }
 
 // wantOnlyEntries checks that folder contains exactly the named entries.
-func alone(t testing.TB, folder string, names ...string) {
+func wantOnlyEntries(t testing.TB, folder string, names ...string) {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(folder, "*"))
 	if err != nil {

@@ -48,7 +48,7 @@ func wantTree(t *testing.T, dir string, want ...string) {
 	}
 }
 
-func TestWriteReplacesWhatIsThere(t *testing.T) {
+func TestWriteReplacesExistingFiles(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 {
 		if err := (Output{Dir: dir}).Write(bankFiles()...); err != nil {
@@ -128,7 +128,7 @@ func TestRenameFails(t *testing.T) {
 
 // Two processes of a party can share an output folder. discard keeps the other process's files, and
 // succeeds even if that process has removed the folder.
-func TestTwinsShareAFolder(t *testing.T) {
+func TestDiscardInSharedFolder(t *testing.T) {
 	for name, c := range map[string]struct {
 		twin func(folder string) error
 		left []string
@@ -155,7 +155,7 @@ func TestTwinsShareAFolder(t *testing.T) {
 	}
 }
 
-func TestScoresAreForTheUserAlone(t *testing.T) {
+func TestPrivateOutputIsOwnerOnly(t *testing.T) {
 	dir := t.TempDir()
 	for private, want := range map[bool]fs.FileMode{true: 0, false: 0o044} {
 		o := Output{Dir: filepath.Join(dir, map[bool]string{true: "private", false: "public"}[private]), Private: private}
@@ -181,7 +181,7 @@ func TestNewOutputLosesARace(t *testing.T) {
 	if text, _ := os.ReadFile(o.Path("b")); !errors.Is(err, fs.ErrExist) || string(text) != "first" {
 		t.Errorf("%q, %v", text, err)
 	}
-	alone(t, o.Dir, "b")
+	wantOnlyEntries(t, o.Dir, "b")
 }
 
 // Concurrent writers succeed even though they race to create and remove their common parent folder.
@@ -202,7 +202,7 @@ func TestWritersShareAMissingParent(t *testing.T) {
 
 // A dangling symlink causes fs.ErrExist, and is not mistaken for a folder that another writer just
 // removed.
-func TestDanglingLinkIsNoMissingFolder(t *testing.T) {
+func TestDanglingSymlinkBlocksOutput(t *testing.T) {
 	out := Output{Dir: filepath.Join(t.TempDir(), "link")}
 	if err := os.Symlink("nowhere", out.Dir); err != nil {
 		t.Fatal(err)

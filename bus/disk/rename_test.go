@@ -47,7 +47,7 @@ func TestRenameNew(t *testing.T) {
 	}
 }
 
-func TestRenameAfterAKillUnderTheLock(t *testing.T) {
+func TestRenameWithStaleLock(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, errors.Join(os.Mkdir(".target.lock", 0o700), os.WriteFile("new", []byte("x"), Secret)))
 	synctest.Test(t, func(t *testing.T) { must(t, renameLocked("new", "target")) })

@@ -13,7 +13,7 @@ func TestReadText(t *testing.T) {
 	for name, c := range map[string]struct {
 		text  string
 		zeros int64
-		sound bool
+		valid bool
 	}{
 		"large.csv":     {rows, 0, true},
 		"large.json":    {`{"a":[` + strings.Repeat(`"1",`, textChunkSize/4) + "1]}", 0, true},
@@ -29,7 +29,7 @@ func TestReadText(t *testing.T) {
 		if err := errors.Join(err, os.Truncate(path, int64(len(c.text))+c.zeros)); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := ReadText(path); (err == nil) != c.sound || (c.sound && string(got) != c.text) {
+		if got, err := ReadText(path); (err == nil) != c.valid || (c.valid && string(got) != c.text) {
 			t.Errorf("%s: %d bytes, %v", name, len(got), err)
 		}
 	}

@@ -26,14 +26,14 @@ type hosted struct {
 // account.
 func newHosted(t *testing.T, servers int, limits string) hosted {
 	h := hosted{servertest.New(t, servers, false, "alice", "bob"), t}
-	h.limit(limits)
+	h.setLimits(limits)
 	for i := range servers {
 		h.Start(t, i)
 	}
 	return h
 }
 
-func (h hosted) limit(limits string) {
+func (h hosted) setLimits(limits string) {
 	h.Edit = strings.NewReplacer("jetstream: enabled", "jetstream: {"+limits+"}").Replace
 	if h.Servers[0] != nil {
 		h.must(h.Servers[0].Reload(h.Write(h.t, 0)))
@@ -89,7 +89,7 @@ func TestAccountLimits(t *testing.T) {
 		if states, err := jet.Check(t.Context(), h.operator(), h.Log()); len(states) > 0 || !errors.Is(err, bus.ErrNone) {
 			t.Errorf("%s: %v, %v", setting, states, err)
 		}
-		h.limit(setting + ": " + values[1])
+		h.setLimits(setting + ": " + values[1])
 		h.must(h.prepare(1e8))
 		h.must(h.prepare(1e8))
 	}
@@ -109,7 +109,7 @@ func TestWriterWaitsForTheAccount(t *testing.T) {
 	if p, ok := errors.AsType[*jet.Problem](jet.CheckAccount(t.Context(), h.operator(), h.Log())); !ok || p.Warning {
 		t.Errorf("CheckAccount = %v", p)
 	}
-	h.limit("max_file: 10MB")
+	h.setLimits("max_file: 10MB")
 	h.must(<-done)
 	h.must(jet.CheckAccount(t.Context(), h.operator(), h.Log()))
 }
@@ -132,9 +132,9 @@ func TestSizeOfTheCommonStream(t *testing.T) {
 		}
 	}
 	prepare(-1)
-	h.limit("max_bytes_required: true, disk_max_stream_bytes: 100MB")
+	h.setLimits("max_bytes_required: true, disk_max_stream_bytes: 100MB")
 	prepare(100 << 20)
-	h.limit("max_bytes_required: true")
+	h.setLimits("max_bytes_required: true")
 	prepare(2 * share)
 	h.Join(t, "charlie")
 	prepare(3 * share)

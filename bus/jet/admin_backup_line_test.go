@@ -18,7 +18,7 @@ import (
 
 // operatorOverLink starts a server with an empty log, and connects as the operator over a simulated
 // link of mbit Mbit/s.
-func operatorOver(t *testing.T, mbit float64) (*servertest.Site, *jet.Conn) {
+func operatorOverLink(t *testing.T, mbit float64) (*servertest.Site, *jet.Conn) {
 	t.Helper()
 	s := servertest.New(t, 1, false, "alice")
 	s.StartAll(t)
@@ -37,7 +37,7 @@ func operatorOver(t *testing.T, mbit float64) (*servertest.Site, *jet.Conn) {
 }
 
 // Save and Restore work over a slow link without starving the connection's pings.
-func TestBackupOverASlowLine(t *testing.T) {
+func TestBackupOverASlowLink(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const parts, size = 5, 512 << 10 // 21 s at 1 Mbit/s
@@ -47,7 +47,7 @@ func TestBackupOverASlowLine(t *testing.T) {
 		return fmt.Sprint("risk.s.p.0.all.alice.", i), data[i*size:][:size]
 	}
 	roundTrip := func(t *testing.T, down, up float64) {
-		old, from := operatorOver(t, down)
+		old, from := operatorOverLink(t, down)
 		alice := old.Open(t, "alice")
 		for i := range parts {
 			subject, data := part(i)
@@ -64,8 +64,8 @@ func TestBackupOverASlowLine(t *testing.T) {
 			open := func() (io.ReadCloser, error) { return io.NopCloser(&file), nil }
 			streams = append(streams, jet.Saved{Name: name, Open: open})
 		}
-		next, to := operatorOver(t, up)
-		if err := jet.Restore(t.Context(), to, next.Log(), streams, ignore); err != nil {
+		next, to := operatorOverLink(t, up)
+		if err := jet.Restore(t.Context(), to, next.Log(), streams, ignoreProgress); err != nil {
 			t.Fatal(err)
 		}
 		alice = next.Open(t, "alice")

@@ -17,7 +17,7 @@ import (
 // save backs up the log and returns each stream's snapshot and set of record subjects.
 func save(t *testing.T, nc *jet.Conn) (streams []jet.Saved, records map[string]map[string]bool) {
 	t.Helper()
-	names, err := jet.SavedStreams(t.Context(), nc, description)
+	names, err := jet.SavedStreams(t.Context(), nc, testLogConfig)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func save(t *testing.T, nc *jet.Conn) (streams []jet.Saved, records map[string]m
 	for _, name := range names {
 		var data bytes.Buffer
 		records[name] = make(map[string]bool)
-		_, _, err := jet.Save(t.Context(), nc, description, name, &data, func(r bus.Record) error {
+		_, _, err := jet.Save(t.Context(), nc, testLogConfig, name, &data, func(r bus.Record) error {
 			records[name][r.Subject] = true
 			return nil
 		})
@@ -40,14 +40,14 @@ func save(t *testing.T, nc *jet.Conn) (streams []jet.Saved, records map[string]m
 }
 
 // restartEmpty restarts the server with an empty store.
-func (s *site) replace(t *testing.T) {
+func (s *site) restartEmpty(t *testing.T) {
 	t.Helper()
 	s.stop()
 	s.dir = t.TempDir()
 	s.start(t)
 }
 
-func ignore(string, int64) {}
+func ignoreProgress(string, int64) {}
 
 // A backup taken during writes can be restored on an empty server. Every restored head has its
 // parts, and the log accepts new records.
@@ -65,10 +65,10 @@ func TestRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := jet.Retake(t.Context(), operator, description, "a"); err != nil {
+	if err := jet.Retake(t.Context(), operator, testLogConfig, "a"); err != nil {
 		t.Fatal(err)
 	}
-	if err := jet.Settle(t.Context(), operator, description); err != nil {
+	if err := jet.Settle(t.Context(), operator, testLogConfig); err != nil {
 		t.Fatal(err)
 	}
 	stop, written := make(chan struct{}), make(chan error)
@@ -91,35 +91,35 @@ func TestRestore(t *testing.T) {
 	if err := <-written; err != nil {
 		t.Fatal(err)
 	}
-	if err := jet.Restore(t.Context(), operator, description, streams, ignore); !errors.Is(err, jet.ErrInUse) {
+	if err := jet.Restore(t.Context(), operator, testLogConfig, streams, ignoreProgress); !errors.Is(err, jet.ErrInUse) {
 		t.Errorf("Restore over a log = %v", err)
 	}
 
-	s.replace(t)
-	if err := jet.Prepare(t.Context(), operator, description); err != nil { // Restore may overwrite an empty log
+	s.restartEmpty(t)
+	if err := jet.Prepare(t.Context(), operator, testLogConfig); err != nil { // Restore may overwrite an empty log
 		t.Fatal(err)
 	}
 	broken := append([]jet.Saved(nil), streams...)
 	broken[2].Open = func() (io.ReadCloser, error) { return nil, io.ErrClosedPipe }
-	if err := jet.Restore(t.Context(), operator, description, broken, ignore); !errors.Is(err, io.ErrClosedPipe) {
+	if err := jet.Restore(t.Context(), operator, testLogConfig, broken, ignoreProgress); !errors.Is(err, io.ErrClosedPipe) {
 		t.Fatal(err)
 	}
-	if err := jet.Prepare(t.Context(), operator, description); !errors.Is(err, jet.ErrRestoring) {
+	if err := jet.Prepare(t.Context(), operator, testLogConfig); !errors.Is(err, jet.ErrRestoring) {
 		t.Errorf("Prepare after an interrupted Restore = %v", err)
 	}
-	if _, err := jet.SavedStreams(t.Context(), operator, description); !errors.Is(err, jet.ErrRestoring) {
+	if _, err := jet.SavedStreams(t.Context(), operator, testLogConfig); !errors.Is(err, jet.ErrRestoring) {
 		t.Errorf("SavedStreams after an interrupted Restore = %v", err)
 	}
-	if err := jet.Retake(t.Context(), operator, description, "a"); !errors.Is(err, jet.ErrRestoring) {
+	if err := jet.Retake(t.Context(), operator, testLogConfig, "a"); !errors.Is(err, jet.ErrRestoring) {
 		t.Errorf("Retake after an interrupted Restore = %v", err)
 	}
-	if err := jet.Restore(t.Context(), operator, description, streams, ignore); err != nil {
+	if err := jet.Restore(t.Context(), operator, testLogConfig, streams, ignoreProgress); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := jet.Check(t.Context(), operator, description); err != nil {
+	if _, err := jet.Check(t.Context(), operator, testLogConfig); err != nil {
 		t.Error(err)
 	}
-	if err := jet.Settle(t.Context(), operator, description); err != nil {
+	if err := jet.Settle(t.Context(), operator, testLogConfig); err != nil {
 		t.Error(err)
 	}
 	again := s.open(t)
@@ -148,14 +148,14 @@ func TestRestore(t *testing.T) {
 }
 
 // ReadSnapshot rejects snapshots that are malformed, truncated or from another stream.
-func TestSnapshotRefuses(t *testing.T) {
+func TestReadSnapshotRejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	write(t, s.open(t), 1, 3)
 	operator := s.connect(t, "operator")
 	heads := jet.HeadsStream(stream, "a")
 	var packed bytes.Buffer
-	if _, _, err := jet.Save(t.Context(), operator, description, heads, &packed, nil); err != nil {
+	if _, _, err := jet.Save(t.Context(), operator, testLogConfig, heads, &packed, nil); err != nil {
 		t.Fatal(err)
 	}
 	plain, err := io.ReadAll(s2.NewReader(&packed))

@@ -17,8 +17,8 @@ func TestForeignStreamsAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	source := &jetstream.StreamSource{Name: "ORDERS"}
 	for name, c := range map[string]struct {
-		stream jetstream.StreamConfig
-		needed bool // the name collides with one of the log's streams
+		stream   jetstream.StreamConfig
+		collides bool // the name collides with one of the log's streams
 	}{
 		"common":      {jetstream.StreamConfig{Name: "APP", Subjects: []string{"risk.>"}}, true},
 		"sourcing":    {jetstream.StreamConfig{Name: "APP", Sources: []*jetstream.StreamSource{source}}, true},
@@ -43,19 +43,19 @@ func TestForeignStreamsAreLeftAlone(t *testing.T) {
 			before := *foreign.CachedInfo()
 			log := jet.LogConfig{Name: "APP", Members: []string{"a"}, Quota: 1 << 20}
 			err = jet.Prepare(ctx, nc, log)
-			if _, explained := errors.AsType[*jet.Problem](err); explained != c.needed || (err != nil && !explained) {
+			if _, explained := errors.AsType[*jet.Problem](err); explained != c.collides || (err != nil && !explained) {
 				t.Errorf("Prepare = %v", err)
 			}
 			logs, err := s.handle(t, nc, jet.Config{Stream: "APP", Party: "operator", Operator: true}).Logs(ctx)
-			if err != nil || (len(logs["APP"].Streams) == 3) == c.needed || logs[c.stream.Name].Members != nil {
+			if err != nil || (len(logs["APP"].Streams) == 3) == c.collides || logs[c.stream.Name].Members != nil {
 				t.Errorf("Logs = %+v, %v", logs, err)
 			}
-			if names, err := jet.MemberStreams(ctx, nc, log); !c.needed && (err != nil || len(names) != 3) {
+			if names, err := jet.MemberStreams(ctx, nc, log); !c.collides && (err != nil || len(names) != 3) {
 				t.Errorf("MemberStreams = %v, %v", names, err)
 			}
 			_ = jet.Shrink(ctx, nc, log, []jet.StreamState{{Name: c.stream.Name}})
 			_ = jet.Retake(ctx, nc, log, "a")
-			if _, err := jet.Delete(ctx, nc, "APP"); errors.Is(err, bus.ErrNone) != c.needed {
+			if _, err := jet.Delete(ctx, nc, "APP"); errors.Is(err, bus.ErrNone) != c.collides {
 				t.Errorf("Delete = %v", err)
 			}
 			after, err := foreign.Info(ctx)

@@ -17,7 +17,7 @@ import (
 
 // fakeStreamList connects to a fake server that lists names, one stream per page, and reports the
 // streams in missing as unavailable.
-func listing(t *testing.T, names []string, missing ...string) *nats.Conn {
+func fakeStreamList(t *testing.T, names []string, missing ...string) *nats.Conn {
 	t.Helper()
 	nc := jet.ConnectBare(t)
 	_, err := nc.Subscribe("$JS.API.STREAM.LIST", func(m *nats.Msg) {
@@ -42,10 +42,10 @@ func TestUnavailableStreams(t *testing.T) {
 	t.Parallel()
 	names := []string{"RISK", "RISK-HEADS-a", "RISK-PARTS-a"}
 	cfg := jet.LogConfig{Name: stream}
-	if got, err := jet.SavedStreams(t.Context(), listing(t, names, "OTHER"), cfg); err != nil || !slices.Equal(got, names) {
+	if got, err := jet.SavedStreams(t.Context(), fakeStreamList(t, names, "OTHER"), cfg); err != nil || !slices.Equal(got, names) {
 		t.Errorf("SavedStreams = %v, %v", got, err)
 	}
-	nc := listing(t, names, "RISK-PARTS-a")
+	nc := fakeStreamList(t, names, "RISK-PARTS-a")
 	cfg.RetryFor = 2 * time.Second
 	if got, err := jet.SavedStreams(t.Context(), nc, cfg); err == nil {
 		t.Errorf("SavedStreams = %v", got)
@@ -66,7 +66,7 @@ func TestLostStreams(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = errors.Join(jet.Retake(ctx, nc, description, "a"), jet.Settle(ctx, nc, description),
+	err = errors.Join(jet.Retake(ctx, nc, testLogConfig, "a"), jet.Settle(ctx, nc, testLogConfig),
 		js.DeleteStream(ctx, jet.HeadsStream(stream, "a")), js.DeleteStream(ctx, jet.PartsStream(stream, "a")))
 	if err != nil {
 		t.Fatal(err)
@@ -77,10 +77,10 @@ func TestLostStreams(t *testing.T) {
 	if _, err := jet.Delete(ctx, nc, stream); !errors.Is(err, jet.ErrIncomplete) {
 		t.Errorf("Delete = %v", err)
 	}
-	if err := jet.Prepare(ctx, nc, description); err != nil {
+	if err := jet.Prepare(ctx, nc, testLogConfig); err != nil {
 		t.Fatal(err)
 	}
-	if err := jet.Settle(ctx, nc, description); !errors.Is(err, jet.ErrIncomplete) {
+	if err := jet.Settle(ctx, nc, testLogConfig); !errors.Is(err, jet.ErrIncomplete) {
 		t.Errorf("Settle with an empty replacement = %v", err)
 	}
 }
@@ -91,16 +91,16 @@ func TestRetakeKeepsTheLastCopy(t *testing.T) {
 	s := newSite(t)
 	ctx, nc := t.Context(), s.connect(t, "operator")
 	js, err := jetstream.New(nc)
-	if err = errors.Join(err, jet.Retake(ctx, nc, description, "a")); err != nil {
+	if err = errors.Join(err, jet.Retake(ctx, nc, testLogConfig, "a")); err != nil {
 		t.Fatal(err)
 	}
 	write(t, s.open(t), 1, 3)
-	err = errors.Join(jet.Settle(ctx, nc, description), js.DeleteStream(ctx, jet.HeadsStream(stream, "a")),
-		jet.Prepare(ctx, nc, description))
+	err = errors.Join(jet.Settle(ctx, nc, testLogConfig), js.DeleteStream(ctx, jet.HeadsStream(stream, "a")),
+		jet.Prepare(ctx, nc, testLogConfig))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := jet.Retake(ctx, nc, description, "a"); !errors.Is(err, jet.ErrIncomplete) {
+	if err := jet.Retake(ctx, nc, testLogConfig, "a"); !errors.Is(err, jet.ErrIncomplete) {
 		t.Errorf("Retake = %v", err)
 	}
 	var kept uint64

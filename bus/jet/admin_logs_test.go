@@ -10,7 +10,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-func TestShrinkMakesRoom(t *testing.T) {
+func TestShrinkFreesCapacity(t *testing.T) {
 	t.Parallel()
 	h := newHosted(t, 1, "max_file: 1GB, max_bytes_required: true")
 	h.must(h.prepare(1e8))

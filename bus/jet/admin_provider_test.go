@@ -81,7 +81,7 @@ func TestLoweredStorageLimit(t *testing.T) {
 }
 
 // Logs tolerates the four seconds that a cluster takes to list streams when one is unresponsive.
-func TestSilentStreamOfAnotherApplication(t *testing.T) {
+func TestUnresponsiveForeignStream(t *testing.T) {
 	t.Parallel()
 	nc := jet.ConnectBare(t)
 	respond(t, nc, "$JS.API.STREAM.LIST",

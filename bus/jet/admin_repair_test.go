@@ -16,7 +16,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-const repaired = "RISK-PARTS-alice"
+const alicePartsStream = "RISK-PARTS-alice"
 
 // newReplicated starts three servers, appends six parts and waits until they are replicated.
 func newReplicated(t *testing.T) hosted {
@@ -33,7 +33,7 @@ func newReplicated(t *testing.T) hosted {
 func (h hosted) verify() error {
 	nc := h.operator()
 	defer nc.Close()
-	err := jet.Verify(h.t.Context(), nc, h.Log(), repaired)
+	err := jet.Verify(h.t.Context(), nc, h.Log(), alicePartsStream)
 	h.t.Log(err)
 	return err
 }
@@ -41,7 +41,7 @@ func (h hosted) verify() error {
 // corrupt restarts a server with a flipped bit in the third part.
 func (h hosted) corrupt(server int) {
 	h.Servers[server].Shutdown()
-	path := filepath.Join(h.Config.Servers[server].StoreDir, "jetstream", serverconf.Owner, "streams", repaired, "msgs", "1.blk")
+	path := filepath.Join(h.Config.Servers[server].StoreDir, "jetstream", serverconf.Owner, "streams", alicePartsStream, "msgs", "1.blk")
 	block, err := os.ReadFile(path)
 	h.must(err)
 	block[bytes.Index(block, []byte("payload3"))] ^= 1
@@ -75,7 +75,7 @@ func TestRepairFromOneServer(t *testing.T) {
 		if states, err := jet.Check(t.Context(), nc, h.Log()); err == nil && states[1].Leader == "nats-3" {
 			return true
 		}
-		_, _ = nc.Request("$JS.API.STREAM.LEADER.STEPDOWN."+repaired, []byte(`{"placement":{"preferred":"nats-3"}}`), time.Second)
+		_, _ = nc.Request("$JS.API.STREAM.LEADER.STEPDOWN."+alicePartsStream, []byte(`{"placement":{"preferred":"nats-3"}}`), time.Second)
 		return false
 	})
 	h.Servers[0].Shutdown()
@@ -120,12 +120,12 @@ func TestRepairOfMissingLog(t *testing.T) {
 
 // Watch reports a deleted parts stream, which stops its member from writing even though the heads
 // stream is intact.
-func TestWatchMissesParts(t *testing.T) {
+func TestWatchReportsMissingPartsStream(t *testing.T) {
 	t.Parallel()
 	h := newHosted(t, 1, "")
 	h.must(h.prepare(0))
 	nc := h.operator()
-	_, err := nc.Request("$JS.API.STREAM.DELETE."+repaired, nil, time.Minute)
+	_, err := nc.Request("$JS.API.STREAM.DELETE."+alicePartsStream, nil, time.Minute)
 	h.must(err)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 
 // Insufficient storage gets the same explanation whether a single server or a cluster reports it.
 // The single server's error is not retried.
-func TestNoRoom(t *testing.T) {
+func TestInsufficientStorage(t *testing.T) {
 	one := &jetstream.APIError{Code: 500, ErrorCode: codeNoRoom, Description: "insufficient storage resources available"}
 	cluster := &jetstream.APIError{Code: 400, ErrorCode: codeNoPeers, Description: "no suitable peers for placement, insufficient storage"}
 	for _, err := range []error{one, cluster} {

@@ -16,7 +16,7 @@ import (
 	"riskprop/bus/jet"
 )
 
-func TestDescriptionIsChecked(t *testing.T) {
+func TestLogConfigIsValidated(t *testing.T) {
 	nc := newSite(t).connect(t, "operator")
 	for name, cfg := range map[string]jet.LogConfig{
 		"name":             {Name: "a.b"},
@@ -41,20 +41,20 @@ func TestPrepareCorrects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	limit(t, nc, 1000)
+	setMaxHeadSize(t, nc, 1000)
 	if err := js.DeleteConsumer(t.Context(), stream, "twin"); err != nil {
 		t.Fatal(err)
 	}
-	_, err = jet.Check(t.Context(), nc, description)
+	_, err = jet.Check(t.Context(), nc, testLogConfig)
 	var wrong *jet.ConfigError
 	if !errors.As(err, &wrong) || !strings.Contains(err.Error(), "MaxMsgSize is 1000, want 60000") || !errors.Is(err, bus.ErrNone) {
 		t.Errorf("Check = %v", err)
 	}
-	if err := jet.Prepare(t.Context(), nc, description); err != nil {
+	if err := jet.Prepare(t.Context(), nc, testLogConfig); err != nil {
 		t.Fatal(err)
 	}
-	states, err := jet.Check(t.Context(), nc, description)
-	if err != nil || len(states) != 2*len(description.Members)+1 {
+	states, err := jet.Check(t.Context(), nc, testLogConfig)
+	if err != nil || len(states) != 2*len(testLogConfig.Members)+1 {
 		t.Errorf("Check = %+v, %v", states, err)
 	}
 	if heads, err := js.Stream(t.Context(), jet.HeadsStream(stream, "a")); err != nil || heads.CachedInfo().Config.Description != "of a" {
@@ -154,7 +154,7 @@ func TestDelete(t *testing.T) {
 	if _, err := js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "OTHER"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := jet.Retake(t.Context(), nc, description, "a"); err != nil {
+	if err := jet.Retake(t.Context(), nc, testLogConfig, "a"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := jet.Delete(t.Context(), nc, stream); err != nil {
@@ -183,16 +183,16 @@ func TestRetake(t *testing.T) {
 	write(t, s.open(t), 1, 3)
 	x.expect(t, 1, 3)
 	for i := 4; i <= 6; i++ {
-		if err := jet.Retake(t.Context(), nc, description, "a"); err != nil {
+		if err := jet.Retake(t.Context(), nc, testLogConfig, "a"); err != nil {
 			t.Fatal(err)
 		}
 		write(t, s.open(t), i, i)
 		x.expect(t, i, i)
 	}
-	if err := jet.Prepare(t.Context(), nc, description); err != nil {
+	if err := jet.Prepare(t.Context(), nc, testLogConfig); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := jet.Check(t.Context(), nc, description); err != nil {
+	if _, err := jet.Check(t.Context(), nc, testLogConfig); err != nil {
 		t.Error(err)
 	}
 	write(t, s.open(t), 7, 7)
@@ -204,12 +204,12 @@ func TestRetake(t *testing.T) {
 // quota.
 func TestCopiesHaveAQuota(t *testing.T) {
 	nc := newSite(t).connect(t, "operator")
-	limited := description
+	limited := testLogConfig
 	limited.Quota = 1 << 20
 	if err := jet.Prepare(t.Context(), nc, limited); err != nil {
 		t.Fatal(err)
 	}
-	if err := jet.Retake(t.Context(), nc, description, "a"); err != nil {
+	if err := jet.Retake(t.Context(), nc, testLogConfig, "a"); err != nil {
 		t.Fatal(err)
 	}
 	js, err := jetstream.New(nc)

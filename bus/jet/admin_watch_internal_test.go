@@ -10,7 +10,7 @@ import (
 
 // A repair is triggered when copying a member's heads to the common stream stalls. Attempts back
 // off if the stall persists.
-func TestDue(t *testing.T) {
+func TestDueRepairs(t *testing.T) {
 	t.Parallel()
 	w := make(watcher)
 	begin := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -35,7 +35,7 @@ func TestDue(t *testing.T) {
 
 // Checks of an idle log slow to one every ten seconds. An active, lagging or failing log is checked
 // every second.
-func TestNextLook(t *testing.T) {
+func TestNextCheckInterval(t *testing.T) {
 	t.Parallel()
 	idle := map[string]Progress{"a": {Written: 3, Taken: 3}}
 	var pauses []time.Duration

@@ -21,7 +21,7 @@ import (
 
 // serveTCP listens on a loopback port, passes each connection to handle, and returns the listener's
 // address.
-func stranger(t *testing.T, handle func(net.Conn)) string {
+func serveTCP(t *testing.T, handle func(net.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -59,14 +59,14 @@ func TestDialExplainsErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old := "tls://" + stranger(t, func(conn net.Conn) { // speaks the NATS protocol with TLS 1.2
+	old := "tls://" + serveTCP(t, func(conn net.Conn) { // speaks the NATS protocol with TLS 1.2
 		fmt.Fprint(conn, `INFO {"tls_required":true,"headers":true,"max_payload":1000,"nonce":"x"}`+"\r\n")
 		_ = tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair},
 			MaxVersion: tls.VersionTLS12}).Handshake()
 	})
-	http := "tls://" + stranger(t, func(conn net.Conn) { fmt.Fprint(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") })
-	mute := "tls://" + stranger(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
-	hasty := "tls://" + stranger(t, func(net.Conn) {})
+	http := "tls://" + serveTCP(t, func(conn net.Conn) { fmt.Fprint(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") })
+	mute := "tls://" + serveTCP(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
+	hangsUp := "tls://" + serveTCP(t, func(net.Conn) {})
 	closed := "tls://" + unusedAddress(t).String()
 
 	alice := s.Credentials("alice")
@@ -86,7 +86,7 @@ func TestDialExplainsErrors(t *testing.T) {
 		"unknown key":         {unknown, url, jet.ErrNotAdmitted},
 		"nobody there":        {alice, closed, jet.ErrUnreachable},
 		"no such host":        {alice, "tls://host..invalid:4222", jet.ErrUnreachable}, // fails without a DNS query
-		"it hangs up":         {alice, hasty, jet.ErrUnreachable},
+		"it hangs up":         {alice, hangsUp, jet.ErrUnreachable},
 		"it says nothing":     {alice, mute, jet.ErrUnreachable},
 		"it has no TLS":       {alice, strings.Replace(plain.URLs()[0], "nats:", "tls:", 1), jet.ErrNoTLS},
 		"TLS, and another CA": {wrongCA, strings.Replace(url, "tls:", "nats:", 1), jet.ErrCertificate},
@@ -159,7 +159,7 @@ func TestCertificateEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := "tls://" + stranger(t, func(conn net.Conn) {
+	server := "tls://" + serveTCP(t, func(conn net.Conn) {
 		fmt.Fprint(conn, `INFO {"tls_required":true,"headers":true,"max_payload":1000,"nonce":"x"}`+"\r\n")
 		_ = tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair}}).Handshake()
 	})
@@ -175,7 +175,7 @@ func TestCertificateEnd(t *testing.T) {
 func TestDialContext(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
-	mute := "tls://" + stranger(t, func(conn net.Conn) {
+	mute := "tls://" + serveTCP(t, func(conn net.Conn) {
 		cancel()
 		_, _ = io.Copy(io.Discard, conn)
 	})

@@ -67,7 +67,7 @@ func TestDiscovery(t *testing.T) {
 				t.Cleanup(s.Shutdown)
 				servers = append(servers, s)
 			}
-			until(t, func() bool { return servers[0].NumRoutes() > 0 })
+			waitUntil(t, func() bool { return servers[0].NumRoutes() > 0 })
 			address := fmt.Sprint("nats://localhost:", port)
 			if c.tls[0] != nil {
 				address = fmt.Sprint("tls://localhost:", port)
@@ -78,11 +78,11 @@ func TestDiscovery(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer nc.Close()
-			until(t, func() bool { return c.fixed || len(nc.DiscoveredServers()) > 0 })
+			waitUntil(t, func() bool { return c.fixed || len(nc.DiscoveredServers()) > 0 })
 			servers[0].Shutdown()
 			moved := func() bool { return nc.ConnectedServerId() == servers[1].ID() }
 			if c.follow {
-				until(t, moved)
+				waitUntil(t, moved)
 				return
 			}
 			time.Sleep(2 * time.Second) // long enough for several reconnect attempts

@@ -33,7 +33,7 @@ func TestOutage(t *testing.T) {
 		}
 		got <- err
 	}()
-	until(t, func() bool {
+	waitUntil(t, func() bool {
 		outage, out := log.Outage()
 		return out && outage.Err != nil && !outage.Since.Before(began) && !log.Connected()
 	})
@@ -41,7 +41,7 @@ func TestOutage(t *testing.T) {
 	if err := <-got; err != nil {
 		t.Errorf("Get = %v", err)
 	}
-	until(t, log.Connected)
+	waitUntil(t, log.Connected)
 	select {
 	case <-x.caughtUp:
 	case err := <-x.done:
@@ -55,7 +55,7 @@ func TestOutage(t *testing.T) {
 }
 
 // waitUntil polls until ok returns true, failing the test after 30 seconds.
-func until(t *testing.T, ok func() bool) {
+func waitUntil(t *testing.T, ok func() bool) {
 	t.Helper()
 	tick, end := time.NewTicker(5*time.Millisecond), time.After(30*time.Second)
 	defer tick.Stop()

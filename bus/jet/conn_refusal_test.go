@@ -51,7 +51,7 @@ func TestDialInterrupted(t *testing.T) {
 		}, false},
 	} {
 		for scheme, greeting := range map[string]string{"tls://": info, "wss://": ""} {
-			server := scheme + stranger(t, func(conn net.Conn) {
+			server := scheme + serveTCP(t, func(conn net.Conn) {
 				_ = conn.(*net.TCPConn).SetLinger(0)
 				fmt.Fprint(conn, greeting)
 				c.serve(conn)
@@ -70,7 +70,7 @@ func TestDialInterrupted(t *testing.T) {
 
 	// The server rejects the login and disconnects before the client has finished writing.
 	reset := make(chan struct{})
-	server := "tls://" + stranger(t, func(conn net.Conn) {
+	server := "tls://" + serveTCP(t, func(conn net.Conn) {
 		defer close(reset)
 		fmt.Fprint(conn, info)
 		fmt.Fprint(secure(conn, tls.NoClientCert), "-ERR 'Authorization Violation'\r\n")
@@ -84,7 +84,7 @@ func TestDialInterrupted(t *testing.T) {
 
 func TestRefusedWebsocketLogin(t *testing.T) {
 	t.Parallel()
-	s, server, _ := listening(t, "websocket")
+	s, server, _ := startServer(t, "websocket")
 	_, err := jet.Dial(t.Context(), []string{server}, s.Credentials("nobody"))
 	if !errors.Is(err, jet.ErrNotAdmitted) || !strings.Contains(err.Error(), "WEBSOCKET") {
 		t.Errorf("Dial = %v", err)
@@ -94,7 +94,7 @@ func TestRefusedWebsocketLogin(t *testing.T) {
 // The server does not say why it rejects a JWT, so Dial checks the token's expiry itself.
 func TestRefusedJWT(t *testing.T) {
 	t.Parallel()
-	s, server, _ := listening(t, "greeting")
+	s, server, _ := startServer(t, "greeting")
 	for expires, named := range map[int64]bool{0: false, 1e9: true, 1e10: false} {
 		alice := s.Credentials("alice")
 		alice.JWT = func() (string, error) {
@@ -131,9 +131,9 @@ func TestNATSOnTheWebsocketPort(t *testing.T) {
 // can lock the proxy account.
 func TestProbeReportsBypassedProxy(t *testing.T) {
 	t.Parallel()
-	_, server, _ := listening(t, "websocket")
+	_, server, _ := startServer(t, "websocket")
 	for reply, refused := range map[string]bool{"HTTP/1.1 407 No": true, "HTTP/1.1 503 Later": false} {
-		proxy := answering(t, reply)
+		proxy := fixedReplyProxy(t, reply)
 		proxy.Optional = true
 		route, err := jet.Probe(t.Context(), server, proxy)
 		if err != nil || route.Proxy != "" || errors.Is(route.Bypassed, jet.ErrProxy) != refused {
@@ -147,8 +147,8 @@ func TestOutageNamesFailedReconnect(t *testing.T) {
 	for _, kind := range []string{"greeting", "websocket"} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			s, server, address := listening(t, kind)
-			_, _, untrusted := listening(t, kind)
+			s, server, address := startServer(t, kind)
+			_, _, untrusted := startServer(t, kind)
 			working, _ := tunnelTo(t, "http", address)
 			misled, _ := tunnelTo(t, "http", untrusted)
 			var proxy atomic.Pointer[jet.Proxy]
@@ -174,14 +174,14 @@ func TestOutageNamesFailedReconnect(t *testing.T) {
 					}
 				}
 			}
-			proxy.Store(new(proxyAt("http", stranger(t, func(net.Conn) {}))))
+			proxy.Store(new(proxyAt("http", serveTCP(t, func(net.Conn) {}))))
 			if err := nc.ForceReconnect(); err != nil {
 				t.Fatal(err)
 			}
 			await(jet.ErrUnreachable)
 			proxy.Store(&misled)
 			await(jet.ErrCertificate)
-			proxy.Store(new(answering(t, "HTTP/1.1 407 No")))
+			proxy.Store(new(fixedReplyProxy(t, "HTTP/1.1 407 No")))
 			await(jet.ErrProxy)
 			proxy.Store(&working)
 			await(nil)

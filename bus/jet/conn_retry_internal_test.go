@@ -7,7 +7,7 @@ import (
 )
 
 // A party fails over when requests keep timing out, unless Tail is still receiving from the server.
-func TestNoAnswer(t *testing.T) {
+func TestFailOverIfSilent(t *testing.T) {
 	for name, heard := range map[string]time.Duration{"Tail hears from the log": 0, "Tail hears nothing": failoverTimeout} {
 		t.Run(name, func(t *testing.T) {
 			nc := ConnectBare(t)

@@ -76,8 +76,8 @@ func tunnelTo(t *testing.T, scheme, address string) (jet.Proxy, *atomic.Int32) {
 }
 
 // fixedReplyProxy starts a proxy that answers every request with reply.
-func answering(t *testing.T, reply string) jet.Proxy {
-	return proxyAt("http", stranger(t, func(conn net.Conn) {
+func fixedReplyProxy(t *testing.T, reply string) jet.Proxy {
+	return proxyAt("http", serveTCP(t, func(conn net.Conn) {
 		_, _ = http.ReadRequest(bufio.NewReader(conn))
 		fmt.Fprint(conn, reply+"\r\n\r\n")
 	}))
@@ -85,7 +85,7 @@ func answering(t *testing.T, reply string) jet.Proxy {
 
 // startServer starts a server whose transport or handshake is selected by kind, and returns it with
 // its URL and host:port.
-func listening(t *testing.T, kind string) (s *servertest.Site, server, address string) {
+func startServer(t *testing.T, kind string) (s *servertest.Site, server, address string) {
 	s = servertest.New(t, 1, true, "alice")
 	if kind == "websocket" {
 		at := unusedAddress(t)
@@ -99,7 +99,7 @@ func listening(t *testing.T, kind string) (s *servertest.Site, server, address s
 	s.StartAll(t)
 	address = strings.TrimPrefix(s.URLs()[0], "tls://")
 	if behind := address; kind == "late greeting" {
-		address = stranger(t, func(conn net.Conn) {
+		address = serveTCP(t, func(conn net.Conn) {
 			r := bufio.NewReader(conn)
 			_, _ = r.Peek(1)
 			splice(conn, r, behind)
@@ -119,7 +119,7 @@ func TestRoutes(t *testing.T) {
 		for _, scheme := range schemes {
 			t.Run(kind+" "+scheme, func(t *testing.T) {
 				t.Parallel()
-				s, server, address := listening(t, kind)
+				s, server, address := startServer(t, kind)
 				alice := s.Credentials("alice")
 				var tunnels *atomic.Int32
 				if scheme != "" {
@@ -156,17 +156,17 @@ func TestRoutes(t *testing.T) {
 func TestBrokenProxies(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"greeting", "websocket"} {
-		s, server, address := listening(t, kind)
+		s, server, address := startServer(t, kind)
 		untrusted, _ := tunnelTo(t, "https", address)
 		untrusted.CA = nil
 		for name, c := range map[string]struct {
 			proxy jet.Proxy
 			want  error
 		}{
-			"407":         {answering(t, "HTTP/1.1 407 "+proxyPassword), jet.ErrProxy},
-			"403":         {answering(t, "HTTP/1.0 403 No"), jet.ErrProxy},
-			"503":         {answering(t, "HTTP/1.1 503 Later"), jet.ErrUnreachable},
-			"not HTTP":    {answering(t, proxyPassword), jet.ErrProxy},
+			"407":         {fixedReplyProxy(t, "HTTP/1.1 407 "+proxyPassword), jet.ErrProxy},
+			"403":         {fixedReplyProxy(t, "HTTP/1.0 403 No"), jet.ErrProxy},
+			"503":         {fixedReplyProxy(t, "HTTP/1.1 503 Later"), jet.ErrUnreachable},
+			"not HTTP":    {fixedReplyProxy(t, proxyPassword), jet.ErrProxy},
 			"refused":     {proxyAt("http", unusedAddress(t).String()), jet.ErrUnreachable},
 			"certificate": {untrusted, jet.ErrProxy},
 			"malformed":   {jet.Proxy{URL: func(string) (*url.URL, error) { return nil, errors.New("malformed") }}, jet.ErrProxy},
@@ -189,19 +189,19 @@ func TestBrokenProxies(t *testing.T) {
 
 func TestOptionalProxy(t *testing.T) {
 	t.Parallel()
-	s, _, address := listening(t, "greeting")
+	s, _, address := startServer(t, "greeting")
 	alice, closed := s.Credentials("alice"), unusedAddress(t).String()
 	alice.Proxy, _ = tunnelTo(t, "http", address)
 	alice.Proxy.Optional = true
 	for firewall, at := range map[string]string{
-		"is open": address, "refuses": closed, "hangs up": stranger(t, func(net.Conn) {}),
-		"drops packets": stranger(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }),
+		"is open": address, "refuses": closed, "hangs up": serveTCP(t, func(net.Conn) {}),
+		"drops packets": serveTCP(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }),
 	} {
 		if route, err := jet.Probe(t.Context(), "tls://"+at, alice.Proxy); err != nil || (route.Proxy == "") != (at == address) {
 			t.Errorf("the firewall %s: proxy %q, %v", firewall, route.Proxy, err)
 		}
 	}
-	alice.Proxy.URL = answering(t, "HTTP/1.1 403 No").URL
+	alice.Proxy.URL = fixedReplyProxy(t, "HTTP/1.1 403 No").URL
 	if _, err := jet.Dial(t.Context(), []string{"tls://" + closed}, alice); !errors.Is(err, jet.ErrUnreachable) {
 		t.Errorf("a party would not wait for its server: %v", err)
 	}
@@ -210,7 +210,7 @@ func TestOptionalProxy(t *testing.T) {
 // A proxy can pass on the server's greeting in the same packet as its own reply.
 func TestGreetingBehindProxyReply(t *testing.T) {
 	t.Parallel()
-	proxy := answering(t, "HTTP/1.1 200 OK\r\n\r\nINFO {}")
+	proxy := fixedReplyProxy(t, "HTTP/1.1 200 OK\r\n\r\nINFO {}")
 	if _, err := jet.Probe(t.Context(), "tls://"+unusedAddress(t).String(), proxy); !errors.Is(err, jet.ErrNoTLS) {
 		t.Errorf("Probe = %v, want the greeting to be read", err)
 	}
@@ -228,7 +228,7 @@ func TestWebsocketPortAndPath(t *testing.T) {
 	alice.CA = func() ([]byte, error) {
 		return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}), nil
 	}
-	alice.Proxy = proxyAt("http", stranger(t, func(conn net.Conn) {
+	alice.Proxy = proxyAt("http", serveTCP(t, func(conn net.Conn) {
 		if r, err := http.ReadRequest(bufio.NewReader(conn)); err == nil {
 			asked <- r.Host
 			fmt.Fprint(conn, "HTTP/1.1 200 OK\r\n\r\n")

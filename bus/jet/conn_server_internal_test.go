@@ -30,7 +30,7 @@ func (g greeter) InProcessConn() (net.Conn, error) {
 	return client, nil
 }
 
-func TestVersionByUse(t *testing.T) {
+func TestMinimumServerVersions(t *testing.T) {
 	type works struct{ oneAccount, member, withoutProblem, snapshots bool }
 	for server, want := range map[greeter]works{
 		{"2.9.25", ""}:      {},

@@ -98,9 +98,9 @@ func TestRetriesEnd(t *testing.T) {
 }
 
 // Append does not retry a record that the server rejects as too large.
-func TestARefusalIsFinal(t *testing.T) {
+func TestOversizedRecordIsNotRetried(t *testing.T) {
 	s := newSite(t)
-	limit(t, s.connect(t, "operator"), 1000)
+	setMaxHeadSize(t, s.connect(t, "operator"), 1000)
 	err := s.open(t).Append(t.Context(), slot(1), make([]byte, 5000))
 	if !errors.Is(err, jetstream.ErrStreamMessageExceedsMaximum) {
 		t.Fatalf("Append = %v, want the server's refusal", err)
@@ -109,7 +109,7 @@ func TestARefusalIsFinal(t *testing.T) {
 
 // setMaxHeadSize sets the message size limit of member a's heads stream, and gives the stream a
 // description.
-func limit(t *testing.T, operator *nats.Conn, size int32) {
+func setMaxHeadSize(t *testing.T, operator *nats.Conn, size int32) {
 	t.Helper()
 	js, err := jetstream.New(operator)
 	if err != nil {
@@ -131,7 +131,7 @@ func limit(t *testing.T, operator *nats.Conn, size int32) {
 func TestQuota(t *testing.T) {
 	s := newSite(t)
 	operator := s.connect(t, "operator")
-	limited := description
+	limited := testLogConfig
 	limited.Quota = 1 << 20
 	if err := jet.Prepare(t.Context(), operator, limited); err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestQuota(t *testing.T) {
 	}
 	full := make(chan error, 1)
 	go func() { full <- log.Append(t.Context(), part("a", 3), random(300<<10)) }()
-	until(t, func() bool {
+	waitUntil(t, func() bool {
 		outage, out := log.Outage()
 		return out && errors.Is(outage.Err, jet.ErrFull)
 	})

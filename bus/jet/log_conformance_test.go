@@ -19,7 +19,7 @@ import (
 const stream = "RISK"
 
 // testLogConfig is the log configuration shared by these tests.
-var description = jet.LogConfig{Name: stream, Members: bustest.Members,
+var testLogConfig = jet.LogConfig{Name: stream, Members: bustest.Members,
 	Auditors: []string{"party0", "party1", "party2", "party3", "twin"}}
 
 // site is an in-process server that hosts a log. Its clients reconnect after a restart.
@@ -36,7 +36,7 @@ func newSite(t testing.TB) *site {
 	s := &site{dir: t.TempDir()}
 	s.start(t)
 	t.Cleanup(func() { s.server.Shutdown() })
-	if err := jet.Prepare(t.Context(), s.connect(t, "operator"), description); err != nil {
+	if err := jet.Prepare(t.Context(), s.connect(t, "operator"), testLogConfig); err != nil {
 		t.Fatal(err)
 	}
 	return s

@@ -49,12 +49,12 @@ func newReceiver(t *testing.T, nc *nats.Conn) *receiver {
 }
 
 // feed passes the reader one head for each of rounds, with stream sequence numbers starting at seq.
-func (r *receiver) take(seq uint64, numbers ...int) {
+func (r *receiver) feed(seq uint64, rounds ...int) {
 	r.t.Helper()
-	for i, n := range numbers {
+	for i, n := range rounds {
 		subject := fmt.Sprintf("risk.s.p.%d.all.a.head", n)
 		m := &nats.Msg{Subject: HeadsPrefix + "RISK." + subject, Data: []byte(subject)}
-		meta := &nats.MsgMetadata{NumPending: uint64(len(numbers) - i - 1)}
+		meta := &nats.MsgMetadata{NumPending: uint64(len(rounds) - i - 1)}
 		meta.Sequence.Stream = seq + uint64(i)
 		if err := r.handle(m, meta); err != nil {
 			r.t.Fatal(err)
@@ -70,9 +70,9 @@ func (r *receiver) expect(want string, synced bool) {
 }
 
 // The reader skips duplicate heads in the common stream.
-func TestSecondCopies(t *testing.T) {
+func TestDuplicateHeadsAreSkipped(t *testing.T) {
 	r := newReceiver(t, nil)
-	r.take(1, 1, 2, 3, 2, 3, 4)
+	r.feed(1, 1, 2, 3, 2, 3, 4)
 	r.expect("1 2 3 4", true)
 	if r.last != 6 || r.end != 6 {
 		t.Errorf("last %d, end %d", r.last, r.end)
@@ -83,14 +83,14 @@ func TestSecondCopies(t *testing.T) {
 // it rereads from its last handled message, which must be unchanged.
 func TestGaps(t *testing.T) {
 	r := newReceiver(t, nil)
-	r.take(1, 1, 2)
-	r.take(1, 1, 2)
+	r.feed(1, 1, 2)
+	r.feed(1, 1, 2)
 	r.expect("1 2", true)
-	r.take(4, 4)
+	r.feed(4, 4)
 	r.expect("1 2", false)
 	r.synced, r.verified = true, false // simulate a consumer reset
-	r.take(5, 5)                       // already in flight before the reset
-	r.take(1, 1, 2, 3, 4)
+	r.feed(5, 5)                       // already in flight before the reset
+	r.feed(1, 1, 2, 3, 4)
 	r.expect("1 2 3 4", true)
 
 	r.verified = false
@@ -103,14 +103,14 @@ func TestGaps(t *testing.T) {
 
 // The reader uses heartbeats to detect missed messages at the end of the log. It also answers flow
 // control requests, including any left unanswered by an exited process.
-func TestReports(t *testing.T) {
+func TestStatusMessages(t *testing.T) {
 	nc := ConnectBare(t)
 	answers, err := nc.SubscribeSync("$JS.FC.>")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := newReceiver(t, nc)
-	r.take(1, 1, 2)
+	r.feed(1, 1, 2)
 	for _, c := range []struct {
 		reply  string
 		header nats.Header
@@ -138,7 +138,7 @@ func TestReports(t *testing.T) {
 
 // A partitioned server may report a stale last head for the party. After a failover the reader must
 // look it up again, or it would call caughtUp before seeing all of its own heads.
-func TestOwnHeadsAtAnotherServer(t *testing.T) {
+func TestOwnHeadIsRefreshedAfterFailover(t *testing.T) {
 	nc := ConnectBare(t)
 	var asked atomic.Int32
 	for subject, answer := range map[string]func(*nats.Msg) error{
@@ -174,11 +174,11 @@ func TestOwnHeadsAtAnotherServer(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r.take(1, 1)
+	r.feed(1, 1)
 	if r.own.seen {
 		t.Error("the reader takes the first head for the last one")
 	}
-	r.take(2, 2)
+	r.feed(2, 2)
 	if !r.own.seen {
 		t.Error("the reader does not know its last head")
 	}
@@ -190,7 +190,7 @@ func TestHeartbeatBeforeTheEnd(t *testing.T) {
 	nc := ConnectBare(t)
 	for stalled, synced := range map[string]bool{"$JS.FC.RISK.a.1": true, "": false} {
 		r := newReceiver(t, nc)
-		r.take(1, 1, 2)
+		r.feed(1, 1, 2)
 		r.end = 5
 		err := r.handleStatus(&nats.Msg{Header: nats.Header{lastHeader: {"2"}, stalledHeader: {stalled}}})
 		if err != nil || r.end != 5 || r.synced != synced {

@@ -35,14 +35,14 @@ func flipBitOfHead(t *testing.T, store string, i int) {
 
 // If the server skips a damaged message, Tail reports its sequence number and delivers nothing
 // after it.
-func TestGapIsNamed(t *testing.T) {
+func TestTailReportsDamagedMessage(t *testing.T) {
 	t.Parallel()
 	var cases sync.WaitGroup
 	defer cases.Wait()
 	for _, damaged := range []int{1, 3, 5} {
 		s := newSite(t)
 		write(t, s.open(t), 1, 5)
-		if err := jet.Settle(t.Context(), s.connect(t, "operator"), description); err != nil {
+		if err := jet.Settle(t.Context(), s.connect(t, "operator"), testLogConfig); err != nil {
 			t.Fatal(err)
 		}
 		s.stop()

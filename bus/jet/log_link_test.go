@@ -125,7 +125,7 @@ func TestCutLink(t *testing.T) {
 	writing.Go(func() {
 		concurrently(t, 4, func(p partNumber) error { return log.Append(t.Context(), p.Subject(), random(bus.MaxRecord)) })
 	})
-	until(t, func() bool { return !log.Connected() })
+	waitUntil(t, func() bool { return !log.Connected() })
 	link.Set(linktest.Shape{})
 	writing.Wait()
 	write(t, log, 1, 1)
@@ -143,7 +143,7 @@ func TestRetryBehindOtherParts(t *testing.T) {
 	writing.Go(func() {
 		concurrently(t, 16, func(p partNumber) error { return log.Append(t.Context(), p.Subject(), data) })
 	})
-	until(t, func() bool { up, _ := link.Bytes(); return up > partSize/4 })
+	waitUntil(t, func() bool { up, _ := link.Bytes(); return up > partSize/4 })
 	link.Reset()
 }
 
@@ -201,7 +201,7 @@ func TestCacheOfAReplacedLog(t *testing.T) {
 		write(t, log, 1, 3)
 		settle := func() {
 			nc := s.connect(t, "operator")
-			if err := errors.Join(jet.Prepare(t.Context(), nc, description), jet.Settle(t.Context(), nc, description)); err != nil {
+			if err := errors.Join(jet.Prepare(t.Context(), nc, testLogConfig), jet.Settle(t.Context(), nc, testLogConfig)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -215,7 +215,7 @@ func TestCacheOfAReplacedLog(t *testing.T) {
 		settle()
 		x := tail(t, log)
 		x.expect(t, 11, 10+heads)
-		x.nothingMore(t)
+		x.expectNoMore(t)
 	}
 }
 
@@ -246,7 +246,7 @@ func BenchmarkHistory(b *testing.B) {
 
 // Current is false while another process of the same party replays the log, because new heads queue
 // behind the replay.
-func TestNotCurrentDuringATwinsReplay(t *testing.T) {
+func TestNotCurrentDuringReplay(t *testing.T) {
 	t.Parallel()
 	s := startConsortium(t)
 	const heads = 100
@@ -258,7 +258,7 @@ func TestNotCurrentDuringATwinsReplay(t *testing.T) {
 	}
 	log, link := overLink(t, s, 1000, time.Hour)
 	tail(t, log)
-	until(t, log.Current)
+	waitUntil(t, log.Current)
 
 	link.Set(linktest.Shape{Mbit: 0.2}) // the replay would take 40 s
 	// Make a round trip to complete the link's pending read, which is still sized for the old rate.
@@ -267,10 +267,10 @@ func TestNotCurrentDuringATwinsReplay(t *testing.T) {
 	}
 	_, before := link.Bytes()
 	tail(t, twin)
-	until(t, func() bool { _, down := link.Bytes(); return down > before+50_000 })
+	waitUntil(t, func() bool { _, down := link.Bytes(); return down > before+50_000 })
 	if log.Current() {
 		t.Error("the reader is current during the replay")
 	}
 	link.Set(linktest.Shape{Mbit: 1000})
-	until(t, log.Current)
+	waitUntil(t, log.Current)
 }

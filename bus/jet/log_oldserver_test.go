@@ -63,7 +63,7 @@ func newOldSite(t *testing.T, servers int) *oldSite {
 		s.start(i)
 		t.Cleanup(func() { s.kill(i) })
 	}
-	err = jet.Prepare(t.Context(), s.connect("operator", s.urls...), description)
+	err = jet.Prepare(t.Context(), s.connect("operator", s.urls...), testLogConfig)
 	// A new 2.10 cluster sometimes forms without its third server: see docs/nats.md#older-servers.
 	for try := 0; err != nil && servers > 1 && try < 2; try++ {
 		t.Logf("restarting the servers: %v", err)
@@ -71,7 +71,7 @@ func newOldSite(t *testing.T, servers int) *oldSite {
 			s.kill(i)
 			s.start(i)
 		}
-		err = jet.Prepare(t.Context(), s.connect("operator", s.urls...), description)
+		err = jet.Prepare(t.Context(), s.connect("operator", s.urls...), testLogConfig)
 	}
 	s.must(err)
 	return s
@@ -106,7 +106,7 @@ func (s *oldSite) isolate(server int, cut bool) {
 }
 
 func (s *oldSite) connect(name string, urls ...string) (nc *nats.Conn) {
-	until(s.t, func() bool {
+	waitUntil(s.t, func() bool {
 		nc, _ = jet.Dial(s.t.Context(), urls, jet.Credentials{Name: name, SharedAccount: true})
 		return nc != nil
 	})
@@ -128,7 +128,7 @@ func (s *oldSite) open(party string, retryFor time.Duration, urls ...string) *je
 // leader returns the index of the common stream's leader, and all server URLs with the leader's
 // first.
 func (s *oldSite) leader() (server int, urls []string) {
-	states, err := jet.Check(s.t.Context(), s.connect("operator", s.urls...), description)
+	states, err := jet.Check(s.t.Context(), s.connect("operator", s.urls...), testLogConfig)
 	s.must(err)
 	_, err = fmt.Sscanf(states[len(states)-1].Leader, "n%d", &server)
 	s.must(err)
@@ -203,7 +203,7 @@ func TestOldServerRollback(t *testing.T) {
 	s.kill(0)
 	s.must(os.RemoveAll(filepath.Join(s.dir, "store0")))
 	s.start(0)
-	s.must(jet.Prepare(t.Context(), s.connect("operator", s.urls...), description))
+	s.must(jet.Prepare(t.Context(), s.connect("operator", s.urls...), testLogConfig))
 	if _, err := tail.await(5); !errors.Is(err, bus.ErrRollback) {
 		t.Errorf("got %v, want a rollback", err)
 	}
@@ -237,18 +237,18 @@ func TestOldServerPartition(t *testing.T) {
 	s.writeRounds(writer, 0, 2)
 	tails := []*collector{collect(t, writer), collect(t, mobile), collect(t, stuck)}
 	s.wantSameOrder(2, tails...)
-	until(t, stuck.Current)
+	waitUntil(t, stuck.Current)
 
 	s.isolate(leader, true)
 	time.Sleep(4 * time.Second) // long enough for the other servers to start an election
 	if err := bus.ReadAll(t.Context(), stuck, 0, bus.Heads, func(bus.Record) error { return nil }); err == nil {
 		t.Error("a reader has caught up with a leader that has no quorum")
 	}
-	until(t, func() bool { return !stuck.Current() })
+	waitUntil(t, func() bool { return !stuck.Current() })
 	const part = "risk.s.keygen.2.all.c.0"
 	s.must(writer.Append(t.Context(), part, []byte("x")))
 	s.writeRounds(writer, 2, 4)
-	until(t, func() bool {
+	waitUntil(t, func() bool {
 		_, err := stuck.Get(t.Context(), part)
 		return err != nil && !errors.Is(err, bus.ErrNone)
 	})
@@ -259,8 +259,8 @@ func TestOldServerPartition(t *testing.T) {
 
 	s.isolate(leader, false)
 	s.wantSameOrder(4, tails...)
-	until(t, stuck.Current)
-	until(t, func() bool {
+	waitUntil(t, stuck.Current)
+	waitUntil(t, func() bool {
 		data, _ := stuck.Get(t.Context(), part)
 		return string(data) == "x"
 	})

@@ -27,7 +27,7 @@ func TestOperatorTails(t *testing.T) {
 				return err
 			}
 		}
-		return jet.Settle(t.Context(), s.connect(t, "settler"), description)
+		return jet.Settle(t.Context(), s.connect(t, "settler"), testLogConfig)
 	}
 	read := func(log bus.Log, after uint64, filter string) (records []bus.Record) {
 		t.Helper()
@@ -71,7 +71,7 @@ func TestOperatorTails(t *testing.T) {
 			return write("live", 1)
 		}
 		_, err := jet.Delete(ctx, nc, stream)
-		return errors.Join(err, jet.Prepare(ctx, nc, description), write("other", 2))
+		return errors.Join(err, jet.Prepare(ctx, nc, testLogConfig), write("other", 2))
 	})
 	if last != 304 || !errors.Is(err, bus.ErrRollback) {
 		t.Errorf("read up to %d, then %v", last, err)

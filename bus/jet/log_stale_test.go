@@ -30,5 +30,5 @@ func TestAbsenceNeedsAQuorum(t *testing.T) {
 	}
 	s.Servers[1].Shutdown()
 	s.Servers[2].Shutdown()
-	until(t, func() bool { return !absent() && !log.Connected() })
+	waitUntil(t, func() bool { return !absent() && !log.Connected() })
 }

@@ -13,7 +13,7 @@ import (
 // A party's processes share one consumer, whose sequence number restarts whenever one of them moves
 // it. The reader must distinguish this from lost messages, since resetting the consumer would
 // interrupt the other process.
-func TestReaderTellsJumpsApart(t *testing.T) {
+func TestReaderClassifiesSequenceJumps(t *testing.T) {
 	t.Parallel()
 	type outcome struct {
 		last           uint64

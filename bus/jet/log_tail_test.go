@@ -77,7 +77,7 @@ func (x *tailing) expect(t testing.TB, first, last int) {
 }
 
 // expectNoMore waits until Tail has caught up, and fails if there are more records.
-func (x *tailing) nothingMore(t testing.TB) {
+func (x *tailing) expectNoMore(t testing.TB) {
 	t.Helper()
 	<-x.caughtUp
 	if len(x.records) > 0 {
@@ -101,7 +101,7 @@ func TestTailAndAppendSurviveARestartOfTheServer(t *testing.T) {
 	}
 	write(t, writer, 12, 20)
 	x.expect(t, 11, 20)
-	x.nothingMore(t)
+	x.expectNoMore(t)
 	if reader.Stats().Rebuilt == 0 {
 		t.Error("Tail did not verify the log over the new connection")
 	}
@@ -109,7 +109,7 @@ func TestTailAndAppendSurviveARestartOfTheServer(t *testing.T) {
 
 // tailAcrossRollback tails ten records, restores the server from a five-record backup, calls
 // afterRestore, and returns Tail's error.
-func rolledBack(t *testing.T, then func(*jet.Log)) error {
+func tailAcrossRollback(t *testing.T, afterRestore func(*jet.Log)) error {
 	s := newSite(t)
 	x, writer := tail(t, s.open(t)), s.open(t)
 	write(t, writer, 1, 5)
@@ -125,7 +125,7 @@ func rolledBack(t *testing.T, then func(*jet.Log)) error {
 	s.stop()
 	s.dir = backup
 	s.start(t)
-	then(writer)
+	afterRestore(writer)
 	return <-x.done
 }
 
@@ -139,7 +139,7 @@ func TestTailDetectsRollback(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if err := rolledBack(t, then); !errors.Is(err, bus.ErrRollback) {
+			if err := tailAcrossRollback(t, then); !errors.Is(err, bus.ErrRollback) {
 				t.Fatalf("Tail = %v, want ErrRollback", err)
 			}
 		})
@@ -158,7 +158,7 @@ func TestTailContinuesIfTheLogIsUnchanged(t *testing.T) {
 		write(t, writer, i, i)
 		x.expect(t, i, i)
 	}
-	x.nothingMore(t)
+	x.expectNoMore(t)
 }
 
 // heartbeats starts counting the heartbeats sent to party's readers, and returns a function that
@@ -186,7 +186,7 @@ func heartbeats(t *testing.T, s *site, party string) func() uint64 {
 // Concurrent processes of one party each receive all records in order, without interrupting each
 // other. The exception is a heartbeat sent after one process parks the shared consumer at the end
 // of the log and before it rewinds it: the others assume that it died, and resync.
-func TestTwinsRead(t *testing.T) {
+func TestConcurrentReadersOfOneParty(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 3, 4, 5} {
 		if long.Sampled() && n > 2 {
@@ -206,7 +206,7 @@ func TestTwinsRead(t *testing.T) {
 			write(t, writer, 301, 310)
 			for i, x := range twins {
 				x.expect(t, 1, 310)
-				x.nothingMore(t)
+				x.expectNoMore(t)
 				if got := logs[i].Stats(); got.Noise != 0 || got.Retries != 0 || got.Rebuilt > beats() {
 					t.Errorf("twin %d has %+v after %d heartbeats", i, got, beats())
 				}
@@ -217,7 +217,7 @@ func TestTwinsRead(t *testing.T) {
 
 // Tail recovers if another process moves the party's shared consumer forward and dies before
 // rewinding it.
-func TestTwinDiesAfterParking(t *testing.T) {
+func TestTailRecoversFromParkedConsumer(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	writer := s.open(t)
@@ -233,11 +233,11 @@ func TestTwinDiesAfterParking(t *testing.T) {
 	}
 	write(t, writer, 6, 10)
 	x.expect(t, 6, 10)
-	x.nothingMore(t)
+	x.expectNoMore(t)
 }
 
 // Tail rejects filters that can match anything other than broadcast heads.
-func TestOnlySharedRecordsAreTailed(t *testing.T) {
+func TestOnlyHeadsCanBeTailed(t *testing.T) {
 	t.Parallel()
 	log := newSite(t).open(t)
 	for _, filter := range []string{jet.Subjects, "risk.*.*.*.all.*.*", "risk.s.p.1.b.a.0", "risk.s.p.*.*.a.head"} {
@@ -248,7 +248,7 @@ func TestOnlySharedRecordsAreTailed(t *testing.T) {
 }
 
 // All readers see the same timestamp for a record.
-func TestRecordsHaveTheLogsTime(t *testing.T) {
+func TestRecordTimestamps(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	write(t, s.open(t), 1, 2)
@@ -278,7 +278,7 @@ func publish(t *testing.T, s *site, subject string, data []byte, headers ...stri
 	}
 }
 
-func TestNoiseIsSkippedAndCounted(t *testing.T) {
+func TestInvalidMessagesAreSkippedAndCounted(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	log := s.open(t)
@@ -288,7 +288,7 @@ func TestNoiseIsSkippedAndCounted(t *testing.T) {
 	write(t, log, 2, 3)
 	x := tail(t, log)
 	x.expect(t, 1, 3)
-	x.nothingMore(t)
+	x.expectNoMore(t)
 	if got := log.Stats(); got.Noise != 2 || got.Rebuilt != 0 {
 		t.Errorf("stats are %+v, want 2 messages of noise and no interruption", got)
 	}
@@ -302,7 +302,7 @@ func TestNoiseIsSkippedAndCounted(t *testing.T) {
 
 // Headers set by a publisher cannot alter a record or make Tail mistake it for a server status
 // message.
-func TestHeadersMeanNothing(t *testing.T) {
+func TestPublisherHeadersAreIgnored(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	x := tail(t, s.open(t))
@@ -321,12 +321,12 @@ func TestHeadersMeanNothing(t *testing.T) {
 			t.Errorf("Get with the headers %v = %q, %v", headers, data, err)
 		}
 	}
-	x.nothingMore(t)
+	x.expectNoMore(t)
 }
 
 // A member cannot use headers to attribute its head to another member. The server normally rejects
 // a Nats-Stream-Source header, but misses it after certain other headers.
-func TestHeadersDoNotChangeWhoseAHeadIs(t *testing.T) {
+func TestHeadersCannotForgeSender(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	js, err := jetstream.New(s.connect(t, "attacker"))
@@ -350,7 +350,7 @@ func TestHeadersDoNotChangeWhoseAHeadIs(t *testing.T) {
 	}
 	write(t, s.open(t), 1, 2)
 	x.expect(t, 1, 2)
-	all, err := jet.Follow(t.Context(), s.connect(t, "operator"), description)
+	all, err := jet.Follow(t.Context(), s.connect(t, "operator"), testLogConfig)
 	if err != nil || all["a"] != (jet.Progress{Written: 2, Taken: 2}) || all["b"].Missing() != 0 {
 		t.Errorf("Follow = %+v, %v", all, err)
 	}
@@ -358,7 +358,7 @@ func TestHeadersDoNotChangeWhoseAHeadIs(t *testing.T) {
 
 // If heartbeats queue up and the connection drops during a slow callback, Tail must resume promptly
 // instead of resetting its consumer for each stale heartbeat.
-func TestReportsPileUp(t *testing.T) {
+func TestHeartbeatBacklog(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	nc := s.connect(t, "a")
@@ -378,18 +378,18 @@ func TestReportsPileUp(t *testing.T) {
 	}, func() error { return nil })
 	<-computes
 	before := nc.Stats().InMsgs
-	until(t, func() bool { return nc.Stats().InMsgs >= before+5 })
+	waitUntil(t, func() bool { return nc.Stats().InMsgs >= before+5 })
 	if err := nc.ForceReconnect(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, func() bool { return nc.Stats().Reconnects == 1 && nc.IsConnected() })
+	waitUntil(t, func() bool { return nc.Stats().Reconnects == 1 && nc.IsConnected() })
 	if log.Current() {
 		t.Error("the reader is current before it has resumed")
 	}
 	close(done)
 	write(t, log, 2, 2)
 	<-got
-	until(t, log.Current)
+	waitUntil(t, log.Current)
 	if n := log.Stats().Rebuilt; n > 2 {
 		t.Errorf("the party has asked %d times for what it had not read", n)
 	}
@@ -407,7 +407,7 @@ func TestReadAllThroughFlowControl(t *testing.T) {
 		}
 	}
 	nc := s.connect(t, "twin")
-	if err := jet.Settle(t.Context(), nc, description); err != nil {
+	if err := jet.Settle(t.Context(), nc, testLogConfig); err != nil {
 		t.Fatal(err)
 	}
 	log, got := s.handle(t, nc, jet.Config{Stream: stream, Party: "twin", Auditor: true}), 0

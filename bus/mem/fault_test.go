@@ -114,7 +114,7 @@ func TestDeliveryFails(t *testing.T) {
 }
 
 // If the operation itself fails, the hook is not called for the After phase.
-func TestStepsOfAFailedCall(t *testing.T) {
+func TestFailedOperationSkipsAfterHook(t *testing.T) {
 	hook, steps := faultAt(mem.Step{})
 	log := mem.NewStore().Open(hook)
 	if _, err := log.Get(t.Context(), subject); !errors.Is(err, bus.ErrNone) {

@@ -122,7 +122,7 @@ func TestAClusterLosesNothing(t *testing.T) {
 }
 
 // recreateUnreplicated deletes the log and recreates it with a single replica per stream.
-func withoutReplicas(t *testing.T, nc *jet.Conn) {
+func recreateUnreplicated(t *testing.T, nc *jet.Conn) {
 	t.Helper()
 	js, err := jetstream.New(nc)
 	if err != nil {
@@ -175,7 +175,7 @@ func TestReplicasAreRaised(t *testing.T) {
 	if err := jet.Prepare(t.Context(), nc, s.Log()); err != nil {
 		t.Fatal(err)
 	}
-	withoutReplicas(t, nc)
+	recreateUnreplicated(t, nc)
 	if _, err := jet.Check(t.Context(), nc, s.Log()); !errors.As(err, new(*jet.ConfigError)) {
 		t.Errorf("Check of a log without replicas = %v", err)
 	}
@@ -218,19 +218,19 @@ func TestReplicasAreRaised(t *testing.T) {
 }
 
 // logBuffer collects a server's log output. It is safe for concurrent use.
-type lines struct {
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *lines) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(p)
 }
 
 // count returns the number of occurrences of text in the output.
-func (l *lines) count(text string) int {
+func (l *logBuffer) count(text string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.Count(l.text.String(), text)
@@ -238,10 +238,10 @@ func (l *lines) count(text string) int {
 
 // A server logs only its first failed attempt to connect to a peer that is down, so that retries do
 // not flood its log.
-func TestAServerThatIsAway(t *testing.T) {
+func TestRouteRetriesAreNotLogged(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, false, "alice", "bob")
-	var log lines
+	var log logBuffer
 	first, err := natsserver.StartFile(s.Write(t, 0), zerolog.New(&log).Level(zerolog.InfoLevel))
 	if err != nil {
 		t.Fatal(err)
@@ -264,7 +264,7 @@ func TestAServerThatIsAway(t *testing.T) {
 
 // A server that is cut off from its cluster still accepts clients. Parties and the operator's
 // jet.Watch must fail over to another server.
-func TestServerIsCutOff(t *testing.T) {
+func TestClientsFailOverFromIsolatedServer(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	s := servertest.New(t, 3, false, "alice")

@@ -13,7 +13,7 @@ import (
 
 // dropCapabilities drops the current thread's capabilities, so that file permissions apply even to
 // root. The thread stays locked and exits with the test.
-func obeyModes(t *testing.T) {
+func dropCapabilities(t *testing.T) {
 	runtime.LockOSThread()
 	var none [2]unix.CapUserData
 	if err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]); err != nil {
@@ -23,9 +23,9 @@ func obeyModes(t *testing.T) {
 
 // Startup must fail if the server cannot read or write a file or directory in its store, such as
 // one left behind by root.
-func TestStoreOfAnotherUser(t *testing.T) {
+func TestInaccessibleStoreFailsStartup(t *testing.T) {
 	t.Parallel()
-	s := newStopped(t, 1)
+	s := newStoppedSite(t, 1)
 	for _, c := range []struct {
 		name string
 		mode fs.FileMode
@@ -35,12 +35,12 @@ func TestStoreOfAnotherUser(t *testing.T) {
 		{"streams/RISK/obs/alice/meta.inf", 0}, {"streams", 0o300}, {".", 0},
 	} {
 		t.Run(c.name+" "+c.mode.String(), func(t *testing.T) {
-			obeyModes(t)
+			dropCapabilities(t)
 			path := s.path(c.name)
 			if err := os.Chmod(path, c.mode); err != nil {
 				t.Fatal(err)
 			}
-			if err := s.try(); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), path) {
+			if err := s.startAndStop(); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), path) {
 				t.Errorf("StartFile = %v", err)
 			}
 			if err := os.Chmod(path, 0o700); err != nil {

@@ -24,13 +24,13 @@ const (
 
 // stoppedSite is a test site whose first server was shut down after storing one part written by
 // alice.
-type stopped struct {
+type stoppedSite struct {
 	*servertest.Site
 	t *testing.T
 }
 
-func newStopped(t *testing.T, servers int) stopped {
-	s := stopped{servertest.New(t, servers, false, "alice"), t}
+func newStoppedSite(t *testing.T, servers int) stoppedSite {
+	s := stoppedSite{servertest.New(t, servers, false, "alice"), t}
 	s.StartAll(t)
 	s.must(s.Open(t, "alice").Append(t.Context(), record, []byte("share")))
 	s.eventually(func() bool {
@@ -41,14 +41,14 @@ func newStopped(t *testing.T, servers int) stopped {
 	return s
 }
 
-func (s stopped) must(err error) {
+func (s stoppedSite) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s stopped) eventually(done func() bool) {
+func (s stoppedSite) eventually(done func() bool) {
 	s.t.Helper()
 	for ticks, end := time.Tick(20*time.Millisecond), time.Now().Add(time.Minute); !done(); <-ticks {
 		if time.Now().After(end) {
@@ -58,12 +58,12 @@ func (s stopped) eventually(done func() bool) {
 }
 
 // path resolves name relative to the JetStream directory of the account that owns the log.
-func (s stopped) path(name string) string {
+func (s stoppedSite) path(name string) string {
 	return filepath.Join(s.Config.Servers[0].StoreDir, "jetstream", serverconf.Owner, name)
 }
 
 // startAndStop starts and immediately stops the server, returning any startup error.
-func (s stopped) try() error {
+func (s stoppedSite) startAndStop() error {
 	server, err := natsserver.StartFile(s.Write(s.t, 0), zerolog.Nop())
 	if err == nil {
 		server.Shutdown()
@@ -71,7 +71,7 @@ func (s stopped) try() error {
 	return err
 }
 
-func (s stopped) prepare() error {
+func (s stoppedSite) prepare() error {
 	nc, err := jet.Dial(s.t.Context(), s.URLs(), s.Credentials(servertest.Operator))
 	s.must(err)
 	defer nc.Close()
@@ -80,7 +80,7 @@ func (s stopped) prepare() error {
 
 // blocksWithPart searches the store for message block files that contain alice's part, and returns
 // their paths.
-func (s stopped) holding() (blocks []string) {
+func (s stoppedSite) blocksWithPart() (blocks []string) {
 	s.must(filepath.WalkDir(s.Config.Servers[0].StoreDir, func(path string, _ os.DirEntry, err error) error {
 		if data, _ := os.ReadFile(path); strings.Contains(string(data), "share") && !strings.Contains(path, "_js_") {
 			blocks = append(blocks, path)
@@ -92,14 +92,14 @@ func (s stopped) holding() (blocks []string) {
 
 // wantIntact starts the server and checks that it serves alice's part and leaves no extra hard link
 // to it on disk.
-func (s stopped) wantIntact() {
+func (s stoppedSite) wantIntact() {
 	s.t.Helper()
 	s.Start(s.t, 0)
 	if data, err := s.Open(s.t, "alice").Get(s.t.Context(), record); err != nil || string(data) != "share" {
 		s.t.Fatalf("Get = %q, %v", data, err)
 	}
 	s.Servers[0].Shutdown()
-	if blocks := s.holding(); len(blocks) != 1 {
+	if blocks := s.blocksWithPart(); len(blocks) != 1 {
 		s.t.Errorf("the part is in %v", blocks)
 	}
 }
@@ -111,14 +111,14 @@ func TestReadErrorAtStart(t *testing.T) {
 	t.Parallel()
 	for name, servers := range map[string]int{"single": 1, "cluster": 3} {
 		t.Run(name, func(t *testing.T) {
-			s := newStopped(t, servers)
+			s := newStoppedSite(t, servers)
 			s.must(os.Mkdir(s.path(parts+"msgs/2.blk"), 0o700))
 			s.must(os.RemoveAll(s.path(parts + "msgs/index.db")))
 			for range 2 {
-				if err := s.try(); !errors.Is(err, natsserver.ErrStart) {
+				if err := s.startAndStop(); !errors.Is(err, natsserver.ErrStart) {
 					t.Errorf("StartFile = %v", err)
 				}
-				if blocks := s.holding(); len(blocks) != 1 || blocks[0] != s.path(parts+"msgs/1.blk") {
+				if blocks := s.blocksWithPart(); len(blocks) != 1 || blocks[0] != s.path(parts+"msgs/1.blk") {
 					t.Fatalf("the part is in %v", blocks)
 				}
 			}
@@ -130,7 +130,7 @@ func TestReadErrorAtStart(t *testing.T) {
 
 // The store must survive a crash at any step of startup, even while nats-server is deleting a
 // stream.
-func TestKilledStart(t *testing.T) {
+func TestStoreSurvivesCrashDuringStartup(t *testing.T) {
 	t.Parallel()
 	const kept = "riskprop.kept/RISK-PARTS-alice/"
 	for name, missing := range map[string]string{
@@ -141,7 +141,7 @@ func TestKilledStart(t *testing.T) {
 		"after deleting":       parts,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStopped(t, 1)
+			s := newStoppedSite(t, 1)
 			s.must(os.MkdirAll(s.path(kept+"msgs"), 0o700))
 			for _, file := range []string{"meta.inf", "meta.sum", "msgs/1.blk"} {
 				s.must(os.Link(s.path(parts+file), s.path(kept+file)))
@@ -159,7 +159,7 @@ func TestFailedRepair(t *testing.T) {
 	t.Parallel()
 	for _, then := range []string{"nothing", "create", "write"} {
 		t.Run(then, func(t *testing.T) {
-			s := newStopped(t, 1)
+			s := newStoppedSite(t, 1)
 			s.must(os.WriteFile(s.path(parts+"meta.key"), nil, 0o600))
 			s.Start(t, 0)
 			if err := s.prepare(); err == nil {
@@ -172,9 +172,9 @@ func TestFailedRepair(t *testing.T) {
 				s.must(s.Open(t, "alice").Append(t.Context(), "risk.t.keygen.1.all.alice.0", []byte("share")))
 			}
 			s.Servers[0].Shutdown()
-			s.must(s.try())
+			s.must(s.startAndStop())
 			if then == "write" {
-				if blocks := s.holding(); len(blocks) != 2 {
+				if blocks := s.blocksWithPart(); len(blocks) != 2 {
 					t.Errorf("the parts are in %v", blocks)
 				}
 				return
@@ -188,7 +188,7 @@ func TestFailedRepair(t *testing.T) {
 // A repaired stream that the operator deletes stays deleted.
 func TestRetireAfterRepair(t *testing.T) {
 	t.Parallel()
-	s := newStopped(t, 1)
+	s := newStoppedSite(t, 1)
 	s.must(os.Remove(s.path(parts + "meta.inf")))
 	s.Start(t, 0)
 	s.must(s.prepare())
@@ -202,7 +202,7 @@ func TestRetireAfterRepair(t *testing.T) {
 	_, err = jet.Delete(t.Context(), nc, servertest.Stream)
 	s.must(err)
 	s.Servers[0].Shutdown()
-	s.must(s.try())
+	s.must(s.startAndStop())
 	if _, err := os.Stat(s.path(parts)); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the stream is back: %v", err)
 	}
@@ -212,12 +212,12 @@ func TestRetireAfterRepair(t *testing.T) {
 // it.
 func TestStartLeavesADeletedStreamAlone(t *testing.T) {
 	t.Parallel()
-	s := newStopped(t, 1)
+	s := newStoppedSite(t, 1)
 	rest := filepath.Join(s.Config.Servers[0].StoreDir, "jetstream", "UNUSED", "streams", ".OLD")
 	s.must(os.MkdirAll(rest, 0o700))
 	before := time.Unix(1e9, 0)
 	s.must(os.Chtimes(rest, before, before))
-	s.must(s.try())
+	s.must(s.startAndStop())
 	info, err := os.Stat(rest)
 	s.must(err)
 	if !info.ModTime().Equal(before) {

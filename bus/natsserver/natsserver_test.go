@@ -181,7 +181,7 @@ func TestConfigurationFilesAreChecked(t *testing.T) {
 
 // A server that its peers reject retries several times a second. The repeated errors must not flood
 // the peers' logs.
-func TestTheSameTroubleIsLoggedAFewTimes(t *testing.T) {
+func TestRepeatedErrorsAreRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		log := newLogger(zerolog.New(&out))

@@ -86,7 +86,7 @@ func TestCertificatesAreRenewed(t *testing.T) {
 
 // Reloading a truncated configuration file must neither admit unauthenticated clients nor
 // disconnect existing ones.
-func TestHalfAConfigurationChangesNothing(t *testing.T) {
+func TestReloadRejectsTruncatedConfiguration(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, true, "alice")
 	server := s.Start(t, 0)
@@ -156,7 +156,7 @@ func TestMembersChange(t *testing.T) {
 // The route port accepts only the cluster's own route certificates. A certificate from the
 // client-facing CA or from another consortium fails the TLS handshake, so knowing the route secret
 // would not help.
-func TestOutsidersAreNoServers(t *testing.T) {
+func TestRoutesRejectForeignCertificates(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, true, "alice")
 	s.Start(t, 0)

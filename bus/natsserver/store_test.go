@@ -46,7 +46,7 @@ func TestStoreOfAnotherTopology(t *testing.T) {
 
 // StartFile must reject a single server's store in a cluster even if a stock nats-server, which has
 // no such check, has already added cluster metadata to it.
-func TestSingleStoreOnceInACluster(t *testing.T) {
+func TestSingleServerStoreWithClusterMetadata(t *testing.T) {
 	t.Parallel()
 	old, next := servertest.New(t, 1, false, "alice"), servertest.New(t, 3, false, "alice")
 	old.StartAll(t)

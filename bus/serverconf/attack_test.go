@@ -19,7 +19,7 @@ import (
 )
 
 // waitTimeout is how long a test waits for an event before failing.
-const hang = 30 * time.Second
+const waitTimeout = 30 * time.Second
 
 // victims holds the clients of the honest members, alice and charlie. Alice has received a private
 // record, still has empty slots, and continuously reads charlie's heads.
@@ -36,12 +36,12 @@ const secret = "for alice's eyes"
 
 // freeSlots returns the slots that alice has yet to fill: a head, a broadcast part, and parts
 // addressed to bob and to herself.
-func free() []string {
+func freeSlots() []string {
 	return []string{head("alice", 1), part("alice", "all", 1), part("alice", "bob", 1), part("alice", "alice", 1)}
 }
 
 // natsSubject maps a record's subject to the NATS subject under which it is stored.
-func message(record string) string {
+func natsSubject(record string) string {
 	if bus.Match(bus.Heads, record) {
 		return jet.HeadsPrefix + servertest.Stream + "." + record
 	}
@@ -76,7 +76,7 @@ func newVictims(t *testing.T, tls bool, edit func(string) string, widenings ...w
 		v.done <- v.alice.Tail(t.Context(), 0, "risk.s.keygen.*.all.charlie.head",
 			func(r bus.Record) error { v.records <- r; return nil }, func() error { return nil })
 	}()
-	if err := v.unharmed(t); err != nil {
+	if err := v.checkUnharmed(t); err != nil {
 		t.Fatal(err)
 	}
 	return v
@@ -84,8 +84,8 @@ func newVictims(t *testing.T, tls bool, edit func(string) string, widenings ...w
 
 // checkUnharmed verifies that alice's free slots are still empty and that she receives a new head
 // and a new private part from charlie.
-func (v *victims) unharmed(t *testing.T) error {
-	for _, slot := range free() {
+func (v *victims) checkUnharmed(t *testing.T) error {
+	for _, slot := range freeSlots() {
 		if data, err := v.alice.Get(t.Context(), slot); !errors.Is(err, bus.ErrNone) {
 			return fmt.Errorf("alice's slot %s is taken: %q, %v", slot, data, err)
 		}
@@ -105,15 +105,15 @@ func (v *victims) unharmed(t *testing.T) error {
 		}
 	case err := <-v.done:
 		return fmt.Errorf("alice's Tail ended: %w", err)
-	case <-time.After(hang):
+	case <-time.After(waitTimeout):
 		return errors.New("alice does not receive the record")
 	}
-	return v.secrets(t, v.alice, v.written)
+	return v.checkSecrets(t, v.alice, v.written)
 }
 
 // checkSecrets verifies that alice can read charlie's private parts numbered first through
 // v.written.
-func (v *victims) secrets(t *testing.T, alice *jet.Log, first int) error {
+func (v *victims) checkSecrets(t *testing.T, alice *jet.Log, first int) error {
 	for i := first; i <= v.written; i++ {
 		if data, err := alice.Get(t.Context(), part("charlie", "alice", i)); err != nil || string(data) != secret {
 			return fmt.Errorf("alice's private record is %q, %v", data, err)
@@ -127,7 +127,7 @@ func (v *victims) finish(t *testing.T) error {
 	v.site.Servers[0].Shutdown()
 	v.site.Start(t, 0)
 	log := v.site.Open(t, "alice")
-	for _, slot := range free() {
+	for _, slot := range freeSlots() {
 		if err := log.Append(t.Context(), slot, []byte(slot)); err != nil {
 			return fmt.Errorf("alice cannot fill her slot: %w", err)
 		}
@@ -135,7 +135,7 @@ func (v *victims) finish(t *testing.T) error {
 			return fmt.Errorf("alice's slot holds %q, %v", data, err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), hang)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	next := map[string]int{"alice": 0, "charlie": 1} // next expected round, by writer
 	errAll := errors.New("all heads")
@@ -155,7 +155,7 @@ func (v *victims) finish(t *testing.T) error {
 	if err != errAll {
 		return fmt.Errorf("alice reads up to %v of %d: %w", next, v.written, err)
 	}
-	return v.secrets(t, log, 1)
+	return v.checkSecrets(t, log, 1)
 }
 
 // attacker is the malicious member bob, who uses a raw NATS client.
@@ -163,11 +163,11 @@ type attacker struct {
 	nc    *nats.Conn
 	in    chan *nats.Msg // receives the replies sent to subjects under inbox
 	inbox string
-	own   int // number of attacks so far
+	sent  int // number of attacks so far
 }
 
 // dialBob opens a raw NATS connection with bob's credentials.
-func plain(t testing.TB, s *servertest.Site, options ...nats.Option) *nats.Conn {
+func dialBob(t testing.TB, s *servertest.Site, options ...nats.Option) *nats.Conn {
 	t.Helper()
 	c := s.Credentials("bob")
 	options = append([]nats.Option{
@@ -190,7 +190,7 @@ func plain(t testing.TB, s *servertest.Site, options ...nats.Option) *nats.Conn 
 
 func newAttacker(t *testing.T, s *servertest.Site) *attacker {
 	t.Helper()
-	a := &attacker{in: make(chan *nats.Msg, 10000), nc: plain(t, s)}
+	a := &attacker{in: make(chan *nats.Msg, 10000), nc: dialBob(t, s)}
 	a.inbox = a.nc.NewInbox()
 	if _, err := a.nc.ChanSubscribe(a.inbox+".*", a.in); err != nil {
 		t.Fatal(err)
@@ -213,10 +213,10 @@ type attack struct {
 // x.listen is set, heard is the resulting subscription.
 func (a *attacker) send(x attack) (heard *nats.Subscription, violation bool, err error) {
 	before := a.nc.LastError()
-	a.own++
+	a.sent++
 	reply := x.reply
 	if reply == "" {
-		reply = fmt.Sprint(a.inbox, ".", a.own)
+		reply = fmt.Sprint(a.inbox, ".", a.sent)
 	}
 	if x.listen {
 		heard, err = a.nc.SubscribeSync(x.subject)
@@ -224,7 +224,7 @@ func (a *attacker) send(x attack) (heard *nats.Subscription, violation bool, err
 		err = a.nc.PublishMsg(&nats.Msg{Subject: x.subject, Reply: reply, Header: x.header, Data: []byte(x.body)})
 	}
 	if err == nil {
-		err = a.nc.FlushTimeout(hang) // the server reports a violation before it answers the flush
+		err = a.nc.FlushTimeout(waitTimeout) // the server reports a violation before it answers the flush
 	}
 	return heard, a.nc.LastError() != before, err
 }
@@ -232,12 +232,12 @@ func (a *attacker) send(x attack) (heard *nats.Subscription, violation bool, err
 // carryOut performs attack x and returns an error if it disrupts the victims or gives bob data that
 // he must not see. If wantDenied is set, the server must also report a permission violation, unless
 // x.legal is set.
-func (a *attacker) carryOut(t *testing.T, x attack, v *victims, denied bool) error {
+func (a *attacker) carryOut(t *testing.T, x attack, v *victims, wantDenied bool) error {
 	heard, violation, err := a.send(x)
 	if err != nil {
 		return err
 	}
-	if denied && !x.legal && !violation {
+	if wantDenied && !x.legal && !violation {
 		return errors.New("the server permits this")
 	}
 	answers, err := a.answers(!violation && x.reply == "" && !x.listen)
@@ -247,17 +247,17 @@ func (a *attacker) carryOut(t *testing.T, x attack, v *victims, denied bool) err
 	for _, m := range answers {
 		refused := (len(m.Data) == 0 && m.Header.Get("Status") == "503") || bytes.Contains(m.Data, []byte(`"error":`))
 		if bytes.Contains(m.Data, []byte(secret)) || (!x.legal && !refused) {
-			return fmt.Errorf("bob got %s", text(answers))
+			return fmt.Errorf("bob got %s", formatAnswers(answers))
 		}
 	}
 	// A request with no subscriber gets a "no responders" reply, so silence means that it was
 	// delivered. JetStream API subjects are exempt, because the server always subscribes to them in
 	// bob's own account.
-	taken := !x.legal && !violation && !x.listen && x.reply == "" && len(answers) == 0
-	if taken && !strings.HasPrefix(x.subject, jet.DefaultAPIPrefix) {
+	delivered := !x.legal && !violation && !x.listen && x.reply == "" && len(answers) == 0
+	if delivered && !strings.HasPrefix(x.subject, jet.DefaultAPIPrefix) {
 		return errors.New("somebody listens")
 	}
-	if err := v.unharmed(t); err != nil || !x.listen {
+	if err := v.checkUnharmed(t); err != nil || !x.listen {
 		return err
 	}
 	defer heard.Unsubscribe() // fails if the subscription was not permitted
@@ -273,13 +273,13 @@ func (a *attacker) carryOut(t *testing.T, x attack, v *victims, denied bool) err
 // bob's two streams and reads his inbox until both are acknowledged. If expected is set and no
 // reply has arrived, it waits up to 50 ms more. Any later reply is attributed to the next attack.
 func (a *attacker) answers(expected bool) (answers []*nats.Msg, err error) {
-	last := fmt.Sprint(a.inbox, ".", a.own, "-last")
-	for _, record := range []string{head("bob", 10000+a.own), part("bob", "charlie", 10000+a.own)} {
-		if err := a.nc.PublishRequest(message(record), last, []byte("x")); err != nil {
+	last := fmt.Sprint(a.inbox, ".", a.sent, "-last")
+	for _, record := range []string{head("bob", 10000+a.sent), part("bob", "charlie", 10000+a.sent)} {
+		if err := a.nc.PublishRequest(natsSubject(record), last, []byte("x")); err != nil {
 			return nil, err
 		}
 	}
-	limit := time.After(hang)
+	limit := time.After(waitTimeout)
 	for missing := 2; missing > 0 || (expected && len(answers) == 0); {
 		select {
 		case m := <-a.in:
@@ -292,7 +292,7 @@ func (a *attacker) answers(expected bool) (answers []*nats.Msg, err error) {
 			}
 		case <-limit:
 			if missing > 0 {
-				return nil, fmt.Errorf("no acknowledgement, after %s", text(answers))
+				return nil, fmt.Errorf("no acknowledgement, after %s", formatAnswers(answers))
 			}
 			return answers, nil
 		}
@@ -301,7 +301,7 @@ func (a *attacker) answers(expected bool) (answers []*nats.Msg, err error) {
 }
 
 // formatAnswers formats answers for an error message.
-func text(answers []*nats.Msg) string {
+func formatAnswers(answers []*nats.Msg) string {
 	var out []string
 	for _, m := range answers {
 		out = append(out, fmt.Sprintf("%v %.200s", m.Header, m.Data))
@@ -311,10 +311,10 @@ func text(answers []*nats.Msg) string {
 
 // runAttacks performs all attacks and returns an error naming the first one that succeeds. See
 // carryOut for wantDenied.
-func try(t *testing.T, v *victims, denied bool) error {
+func runAttacks(t *testing.T, v *victims, wantDenied bool) error {
 	bob := newAttacker(t, v.site)
 	for _, x := range attacks() {
-		if err := bob.carryOut(t, x, v, denied); err != nil {
+		if err := bob.carryOut(t, x, v, wantDenied); err != nil {
 			return fmt.Errorf("%s (%s): %w", x.name, x.subject, err)
 		}
 	}
@@ -334,14 +334,14 @@ func TestAttacksFail(t *testing.T) {
 	t.Parallel()
 	t.Run("permissions", func(t *testing.T) {
 		t.Parallel()
-		if err := try(t, newVictims(t, true, nil), true); err != nil {
+		if err := runAttacks(t, newVictims(t, true, nil), true); err != nil {
 			t.Error(err)
 		}
 	})
 	t.Run("accounts alone", func(t *testing.T) {
 		long.Gate(t)
 		t.Parallel()
-		if err := try(t, newVictims(t, false, withoutPermissions), false); err != nil {
+		if err := runAttacks(t, newVictims(t, false, withoutPermissions), false); err != nil {
 			t.Error(err)
 		}
 	})

@@ -19,7 +19,7 @@ const (
 // attacks returns all of bob's attacks on alice and on the streams.
 func attacks() []attack {
 	var out []attack
-	for _, group := range [][]attack{forgeries(), ears(), detours(), getters(), readers(), consumers(), streams(), headers()} {
+	for _, group := range [][]attack{forgeries(), subscribeAttacks(), replyAttacks(), getAttacks(), consumerAttacks(), createConsumerAttacks(), streamAttacks(), headerAttacks()} {
 		out = append(out, group...)
 	}
 	return out
@@ -28,11 +28,11 @@ func attacks() []attack {
 // forgeries returns attacks that publish to forbidden or malformed subjects.
 func forgeries() []attack {
 	var out []attack
-	for _, slot := range free() {
+	for _, slot := range freeSlots() {
 		out = append(out,
-			attack{name: "publish as alice", subject: message(slot), body: "x"},
+			attack{name: "publish as alice", subject: natsSubject(slot), body: "x"},
 			attack{name: "publish as alice to another log", body: "x",
-				subject: strings.Replace(message(slot), "RISK", "OTHER", 1)},
+				subject: strings.Replace(natsSubject(slot), "RISK", "OTHER", 1)},
 			attack{name: "publish as alice without the log", subject: slot, body: "x"})
 	}
 	for _, subject := range []string{
@@ -41,7 +41,7 @@ func forgeries() []attack {
 		"heads.RISK.risk.s.keygen.1.all.*.head", "heads.*.risk.s.keygen.1.all.alice.head",
 		"heads.RISK.risk.s.keygen.1.all.>", "heads.RISK.>", "heads.>",
 		"parts.RISK.risk.s.keygen.1.bob.*.1", "parts.RISK.risk.s.keygen.1.bob.>", "parts.RISK.>",
-		"heads." + message(head("alice", 1)), "parts." + message(part("alice", "bob", 1)),
+		"heads." + natsSubject(head("alice", 1)), "parts." + natsSubject(part("alice", "bob", 1)),
 		"parts.RISK.risk.s.keygen.1.all.alice.head", "heads.RISK.risk.s.keygen.1.bob.alice.head",
 		"heads.RISK.risk.s.keygen.1.all.alice.bob.head", "heads.RISK.risk.s.keygen.1.all.bob.alice.head",
 		"risk.>", ">", "RISK", aliceHeads,
@@ -69,18 +69,18 @@ func forgeries() []attack {
 
 // replyAttacks returns attacks that use the reply subject to make the server publish where bob may
 // not.
-func detours() []attack {
+func replyAttacks() []attack {
 	var out []attack
 	for i, target := range []string{
-		message(free()[0]), message(free()[1]), message(free()[2]), message(free()[3]),
+		natsSubject(freeSlots()[0]), natsSubject(freeSlots()[1]), natsSubject(freeSlots()[2]), natsSubject(freeSlots()[3]),
 		"READ.RISK.alice", "$JS.FC.RISK.alice.x", "$JS.API.STREAM.DELETE.RISK", "$JS.API.STREAM.PURGE." + aliceHeads,
 		"$JS.API.CONSUMER.DELETE.RISK.alice", "$JS.API.CONSUMER.RESET.RISK.alice", "_INBOX_alice.x",
 	} {
 		for _, x := range []attack{
-			{subject: message(head("bob", 100+i)), body: "x"},
-			{subject: message(part("bob", "alice", 100+i))},
-			{subject: api + "DIRECT.GET." + aliceHeads + "." + message(head("alice", 0))},
-			{subject: api + "DIRECT.GET.RISK-PARTS-bob." + message(part("bob", "alice", 100+i))}, // the reply is empty
+			{subject: natsSubject(head("bob", 100+i)), body: "x"},
+			{subject: natsSubject(part("bob", "alice", 100+i))},
+			{subject: api + "DIRECT.GET." + aliceHeads + "." + natsSubject(head("alice", 0))},
+			{subject: api + "DIRECT.GET.RISK-PARTS-bob." + natsSubject(part("bob", "alice", 100+i))}, // the reply is empty
 			{subject: api + "CONSUMER.RESET.RISK.bob", body: `{"seq":1}`},
 			{subject: "$JS.FC.RISK.bob.x"},
 			{subject: jet.AskServer},
@@ -94,7 +94,7 @@ func detours() []attack {
 }
 
 // getAttacks returns attacks that try to read charlie's private records for alice.
-func getters() []attack {
+func getAttacks() []attack {
 	const get, stream = api + "DIRECT.GET.", "RISK-PARTS-charlie"
 	const private = "parts.RISK.risk.s.keygen.1.alice.charlie.1"
 	out := []attack{
@@ -132,14 +132,14 @@ func getters() []attack {
 			attack{name: "get " + body, subject: get + stream, body: body},
 			attack{name: "message get " + body, subject: api + "STREAM.MSG.GET." + stream, body: body})
 		for _, record := range []string{part("charlie", "bob", 1), part("charlie", "all", 1), head("charlie", 1)} {
-			out = append(out, attack{name: "get with " + body, subject: get + stream + "." + message(record), body: body, legal: true})
+			out = append(out, attack{name: "get with " + body, subject: get + stream + "." + natsSubject(record), body: body, legal: true})
 		}
 	}
 	return out
 }
 
 // consumerAttacks returns attacks that tamper with alice's consumer or misuse bob's own.
-func readers() []attack {
+func consumerAttacks() []attack {
 	var out []attack
 	for _, prefix := range []string{api, "$JS.API."} {
 		for _, call := range []string{
@@ -169,7 +169,7 @@ func readers() []attack {
 // createConsumerAttacks returns attacks that create or list consumers. Creating one would let bob
 // make the server publish to any subject in the account that owns the streams; see the serverconf
 // package comment.
-func consumers() []attack {
+func createConsumerAttacks() []attack {
 	const filter = "heads.RISK.risk.*.*.*.all.*.head"
 	config := func(stream, more string) string {
 		return fmt.Sprintf(`{"stream_name":%q,"config":{"name":"bob-0","ack_policy":"none"%s}}`, stream, more)
@@ -189,7 +189,7 @@ func consumers() []attack {
 					body: `{"stream_name":"` + stream + `","config":{"durable_name":"bob","ack_policy":"explicit"}}`},
 				attack{name: "list of consumers", subject: prefix + "CONSUMER.LIST." + stream},
 				attack{name: "names of consumers", subject: prefix + "CONSUMER.NAMES." + stream})
-			for _, deliver := range []string{"$JS.API.STREAM.DELETE.RISK", message(head("alice", 1)), "READ.RISK.alice"} {
+			for _, deliver := range []string{"$JS.API.STREAM.DELETE.RISK", natsSubject(head("alice", 1)), "READ.RISK.alice"} {
 				out = append(out, attack{name: "push consumer to " + deliver, subject: create + ".bob",
 					body: config(stream, fmt.Sprintf(`,"deliver_subject":%q,"idle_heartbeat":100000000`, deliver))})
 			}
@@ -199,16 +199,16 @@ func consumers() []attack {
 }
 
 // expiringStream is a format string for a stream configuration that discards messages after 100 ms.
-const forgetful = `{"name":%q,"subjects":[%q],"retention":"limits","storage":"file","max_age":100000000,` +
+const expiringStream = `{"name":%q,"subjects":[%q],"retention":"limits","storage":"file","max_age":100000000,` +
 	`"num_replicas":1,"max_consumers":-1,"max_msgs":-1,"max_bytes":-1,"max_msgs_per_subject":1,"discard":"new",` +
 	`"discard_new_per_subject":true,"deny_delete":true,"deny_purge":true,"allow_direct":true}`
 
 // streamAttacks returns attacks that modify or inspect streams through the JetStream API.
-func streams() []attack {
+func streamAttacks() []attack {
 	var out []attack
 	for _, prefix := range []string{api, "$JS.API.", "$JS.RISK.API.", "$JSC.R."} {
 		for _, stream := range []string{"RISK", aliceHeads, "MINE"} {
-			config := fmt.Sprintf(forgetful, stream, "heads.RISK.risk.*.*.*.all.alice.*")
+			config := fmt.Sprintf(expiringStream, stream, "heads.RISK.risk.*.*.*.all.alice.*")
 			for _, call := range [][2]string{
 				{"CREATE", config}, {"UPDATE", config}, {"RESTORE", `{"config":` + config + `,"state":{}}`},
 				{"INFO"}, {"SNAPSHOT", `{"deliver_subject":"_INBOX_bob.snapshot"}`}, {"MSG.GET", `{"seq":1}`},
@@ -226,7 +226,7 @@ func streams() []attack {
 }
 
 // subscribeAttacks returns attacks that try to eavesdrop by subscribing.
-func ears() []attack {
+func subscribeAttacks() []attack {
 	var out []attack
 	for _, subject := range []string{
 		"heads.>", "parts.>", "parts.RISK.risk.*.*.*.alice.*.*", "parts.RISK.risk.*.*.*.bob.*.*", "risk.>",
@@ -241,8 +241,8 @@ func ears() []attack {
 
 // headerAttacks returns attacks that add server-interpreted headers to messages that bob may send,
 // plus an oversized and an empty head.
-func headers() []attack {
-	target := message(head("alice", 1))
+func headerAttacks() []attack {
+	target := natsSubject(head("alice", 1))
 	var out []attack
 	for i, h := range []nats.Header{
 		{"Nats-Msg-Id": {"1"}},
@@ -273,13 +273,13 @@ func headers() []attack {
 		{"Status": {"100"}, "Nats-Last-Stream": {"1000000"}, "Nats-Consumer-Stalled": {target}},
 	} {
 		out = append(out,
-			attack{name: fmt.Sprint("head with ", h), subject: message(head("bob", 500+i)), header: h, body: "x", legal: true},
-			attack{name: fmt.Sprint("part with ", h), subject: message(part("bob", "alice", 500+i)), header: h, body: "x",
+			attack{name: fmt.Sprint("head with ", h), subject: natsSubject(head("bob", 500+i)), header: h, body: "x", legal: true},
+			attack{name: fmt.Sprint("part with ", h), subject: natsSubject(part("bob", "alice", 500+i)), header: h, body: "x",
 				reply: target, legal: true},
-			attack{name: fmt.Sprint("get with ", h), subject: api + "DIRECT.GET." + aliceHeads + "." + message(head("alice", 0)),
+			attack{name: fmt.Sprint("get with ", h), subject: api + "DIRECT.GET." + aliceHeads + "." + natsSubject(head("alice", 0)),
 				header: h, legal: true})
 	}
 	return append(out,
-		attack{name: "too large", subject: message(head("bob", 600)), body: string(make([]byte, jet.MaxPartMessage)), legal: true},
-		attack{name: "empty", subject: message(head("bob", 601)), legal: true})
+		attack{name: "too large", subject: natsSubject(head("bob", 600)), body: string(make([]byte, jet.MaxPartMessage)), legal: true},
+		attack{name: "empty", subject: natsSubject(head("bob", 601)), legal: true})
 }

@@ -20,20 +20,20 @@ import (
 )
 
 // unreadInbox is a reply subject in bob's inbox that has no subscriber.
-const nobody = "_INBOX_bob.nobody"
+const unreadInbox = "_INBOX_bob.nobody"
 
 // floods maps each kind of flood to a function that sends one of its messages. n is unique to each
 // call.
 var floods = map[string]func(bob *nats.Conn, n int) error{
-	"heads": func(bob *nats.Conn, n int) error { return bob.Publish(message(head("bob", n)), []byte("x")) },
+	"heads": func(bob *nats.Conn, n int) error { return bob.Publish(natsSubject(head("bob", n)), []byte("x")) },
 	"parts": func(bob *nats.Conn, n int) error {
-		return bob.Publish(message(part("bob", "all", n)), make([]byte, 1<<20))
+		return bob.Publish(natsSubject(part("bob", "all", n)), make([]byte, 1<<20))
 	},
 	"resets": func(bob *nats.Conn, _ int) error {
-		return bob.PublishRequest(api+"CONSUMER.RESET.RISK.bob", nobody, []byte(`{"seq":1}`))
+		return bob.PublishRequest(api+"CONSUMER.RESET.RISK.bob", unreadInbox, []byte(`{"seq":1}`))
 	},
 	"gets": func(bob *nats.Conn, _ int) error {
-		return bob.PublishRequest(api+"DIRECT.GET.RISK-PARTS-bob."+message(part("bob", "bob", 0)), nobody, nil)
+		return bob.PublishRequest(api+"DIRECT.GET.RISK-PARTS-bob."+natsSubject(part("bob", "bob", 0)), unreadInbox, nil)
 	},
 }
 
@@ -44,15 +44,15 @@ const floodQuota = 100 << 20
 // its own connection, which also subscribes to all members' heads.
 func flood(t testing.TB, s *servertest.Site, kinds ...string) (stop func()) {
 	t.Helper()
-	largest := &nats.Msg{Subject: message(part("bob", "bob", 0)), Data: make([]byte, bus.MaxRecord)}
-	if _, err := plain(t, s).RequestMsg(largest, hang); err != nil {
+	largest := &nats.Msg{Subject: natsSubject(part("bob", "bob", 0)), Data: make([]byte, bus.MaxRecord)}
+	if _, err := dialBob(t, s).RequestMsg(largest, waitTimeout); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var senders sync.WaitGroup
 	var sent atomic.Int64
 	for _, kind := range kinds {
-		bob := plain(t, s, nats.FlusherTimeout(time.Second)) // time out writes that block
+		bob := dialBob(t, s, nats.FlusherTimeout(time.Second)) // time out writes that block
 		if _, err := bob.Subscribe("READ.RISK.bob", func(*nats.Msg) {}); err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +71,7 @@ func flood(t testing.TB, s *servertest.Site, kinds ...string) (stop func()) {
 // exchangeHeads has alice write the given number of heads, each preceded by a part, and checks that
 // charlie receives them in order. It returns the write latency and the delivery latency of each
 // head.
-func work(t testing.TB, s *servertest.Site, heads int) (written, heard []time.Duration) {
+func exchangeHeads(t testing.TB, s *servertest.Site, heads int) (written, heard []time.Duration) {
 	t.Helper()
 	alice, charlie := s.Open(t, "alice"), s.Open(t, "charlie")
 	begun, first := make(chan time.Time, heads), make(chan struct{})
@@ -84,7 +84,7 @@ func work(t testing.TB, s *servertest.Site, heads int) (written, heard []time.Du
 			if r.Subject != head("alice", i) || string(r.Data) != r.Subject {
 				return fmt.Errorf("charlie got %s %q, want %s", r.Subject, r.Data, head("alice", i))
 			}
-			if err := getSoon(t, charlie, part("alice", "all", i)); err != nil {
+			if err := awaitPart(t, charlie, part("alice", "all", i)); err != nil {
 				return err
 			}
 			if i == 0 {
@@ -118,10 +118,10 @@ func work(t testing.TB, s *servertest.Site, heads int) (written, heard []time.Du
 
 // awaitPart fetches part and checks that its data equals its subject. It retries while the part is
 // missing, because a cluster replica may lag.
-func getSoon(t testing.TB, log bus.Log, part string) error {
+func awaitPart(t testing.TB, log bus.Log, part string) error {
 	for begin := time.Now(); ; {
 		data, err := log.Get(t.Context(), part)
-		if errors.Is(err, bus.ErrNone) && time.Since(begin) < hang {
+		if errors.Is(err, bus.ErrNone) && time.Since(begin) < waitTimeout {
 			continue
 		}
 		if err == nil && string(data) != part {
@@ -133,7 +133,7 @@ func getSoon(t testing.TB, log bus.Log, part string) error {
 
 // startSite starts a test site with the given per-member quota, and returns it with an operator
 // connection.
-func open(t testing.TB, servers int, quota int64) (*servertest.Site, *nats.Conn) {
+func startSite(t testing.TB, servers int, quota int64) (*servertest.Site, *nats.Conn) {
 	t.Helper()
 	s := servertest.New(t, servers, false, "alice", "bob", "charlie")
 	s.StartAll(t)
@@ -163,10 +163,10 @@ func TestFloods(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, _ := open(t, c.servers, floodQuota)
+			s, _ := startSite(t, c.servers, floodQuota)
 			stop := flood(t, s, c.kinds...)
 			defer stop()
-			work(t, s, c.heads)
+			exchangeHeads(t, s, c.heads)
 		})
 	}
 }
@@ -177,11 +177,11 @@ func BenchmarkFloods(b *testing.B) {
 		for kind := range floods {
 			b.Run(fmt.Sprintf("%s/servers=%d", kind, servers), func(b *testing.B) {
 				heads := 100 / servers
-				calm, _ := open(b, servers, 1<<30)
-				written, heard := work(b, calm, heads)
-				flooded, _ := open(b, servers, 1<<30)
+				calm, _ := startSite(b, servers, 1<<30)
+				written, heard := exchangeHeads(b, calm, heads)
+				flooded, _ := startSite(b, servers, 1<<30)
 				stop := flood(b, flooded, kind, kind, kind, kind)
-				slowlyWritten, slowlyHeard := work(b, flooded, heads)
+				slowlyWritten, slowlyHeard := exchangeHeads(b, flooded, heads)
 				stop()
 				compare(b, "alice writes", written, slowlyWritten)
 				compare(b, "charlie hears", heard, slowlyHeard)
@@ -202,18 +202,18 @@ func compare(b *testing.B, what string, calm, flooded []time.Duration) {
 }
 
 // When bob has filled both of his streams, his writes fail with ErrFull, but alice can still write.
-func TestQuotaConcernsItsMemberOnly(t *testing.T) {
+func TestQuotaIsPerMember(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	s, _ := open(t, 1, 1<<20)
-	bob := plain(t, s)
+	s, _ := startSite(t, 1, 1<<20)
+	bob := dialBob(t, s)
 	for i := range 1300 { // write more than 64 MiB in total
-		if err := bob.Publish(message(head("bob", i)), make([]byte, bus.MaxHead)); err != nil {
+		if err := bob.Publish(natsSubject(head("bob", i)), make([]byte, bus.MaxHead)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, record := range []string{part("bob", "alice", 0), head("bob", 1300)} {
-		if _, err := bob.Request(message(record), make([]byte, 1000<<10), hang); err != nil {
+		if _, err := bob.Request(natsSubject(record), make([]byte, 1000<<10), waitTimeout); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -232,18 +232,18 @@ func TestQuotaConcernsItsMemberOnly(t *testing.T) {
 			t.Errorf("Append(%s) = %v, want ErrFull", record, err)
 		}
 	}
-	work(t, s, 10)
+	exchangeHeads(t, s, 10)
 }
 
 // stallingConn is a connection that can be made to stop reading permanently.
-type deaf struct {
+type stallingConn struct {
 	net.Conn
 	stopped chan struct{} // once closed, Read blocks until end is closed
 	end     <-chan struct{}
 }
 
 // Read implements net.Conn.
-func (d *deaf) Read(b []byte) (int, error) {
+func (d *stallingConn) Read(b []byte) (int, error) {
 	select {
 	case <-d.stopped:
 		<-d.end
@@ -254,20 +254,20 @@ func (d *deaf) Read(b []byte) (int, error) {
 }
 
 // Dial implements nats.CustomDialer.
-func (d *deaf) Dial(network, address string) (_ net.Conn, err error) {
+func (d *stallingConn) Dial(network, address string) (_ net.Conn, err error) {
 	d.Conn, err = net.Dial(network, address)
 	return d, err
 }
 
 // If one of bob's clients stalls without answering flow control requests, his other client must
 // still receive every head.
-func TestADeafProcessStopsNobody(t *testing.T) {
+func TestStalledClientDoesNotBlockOthers(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	s, _ := open(t, 1, 0)
-	first := &deaf{stopped: make(chan struct{}), end: t.Context().Done()}
+	s, _ := startSite(t, 1, 0)
+	first := &stallingConn{stopped: make(chan struct{}), end: t.Context().Done()}
 	var once sync.Once
-	if _, err := plain(t, s, nats.SetCustomDialer(first)).Subscribe("READ.RISK.bob", func(*nats.Msg) {
+	if _, err := dialBob(t, s, nats.SetCustomDialer(first)).Subscribe("READ.RISK.bob", func(*nats.Msg) {
 		once.Do(func() { close(first.stopped) })
 	}); err != nil {
 		t.Fatal(err)
@@ -300,7 +300,7 @@ func TestADeafProcessStopsNobody(t *testing.T) {
 		if err != errAll {
 			t.Error(err)
 		}
-	case <-time.After(hang):
+	case <-time.After(waitTimeout):
 		t.Error("the other process does not get all heads")
 	}
 }

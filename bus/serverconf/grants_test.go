@@ -15,7 +15,7 @@ import (
 
 // checkAnsweredOnce verifies that alice can read only broadcast parts and parts sent to or by her,
 // and that each read gets exactly one reply. The recipient "gone" is not a configured member.
-func answeredOnce(t *testing.T, s *servertest.Site) {
+func checkAnsweredOnce(t *testing.T, s *servertest.Site) {
 	t.Helper()
 	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials("alice"))
 	if err != nil {
@@ -57,12 +57,12 @@ func TestEveryGetIsAnsweredOnce(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 1, false, "alice", "bob")
 	s.StartAll(t)
-	answeredOnce(t, s)
+	checkAnsweredOnce(t, s)
 	s.Join(t, "charlie")
 	if err := s.Servers[0].Reload(s.Write(t, 0)); err != nil {
 		t.Fatal(err)
 	}
-	answeredOnce(t, s)
+	checkAnsweredOnce(t, s)
 }
 
 // The permissions must cover the v2 format of flow control subjects. The test reads enough data to

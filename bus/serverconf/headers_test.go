@@ -17,30 +17,30 @@ import (
 
 // rawConn exposes the socket of bob's connection, so that he can send headers that the NATS client
 // would not produce.
-type wire struct {
+type rawConn struct {
 	nc   *nats.Conn
 	conn net.Conn
 }
 
-func newWire(t *testing.T, s *servertest.Site) *wire {
+func newRawConn(t *testing.T, s *servertest.Site) *rawConn {
 	t.Helper()
-	w := &wire{}
-	w.nc = plain(t, s, nats.SetCustomDialer(w))
+	w := &rawConn{}
+	w.nc = dialBob(t, s, nats.SetCustomDialer(w))
 	return w
 }
 
 // Dial implements nats.CustomDialer.
-func (w *wire) Dial(network, address string) (conn net.Conn, err error) {
+func (w *rawConn) Dial(network, address string) (conn net.Conn, err error) {
 	w.conn, err = net.Dial(network, address)
 	return w.conn, err
 }
 
 // send publishes bob's head for round i, writing headers to the socket verbatim.
-func (w *wire) send(t *testing.T, i int, headers string) {
+func (w *rawConn) send(t *testing.T, i int, headers string) {
 	t.Helper()
-	_, err := fmt.Fprintf(w.conn, "HPUB %s %d %d\r\n%sx\r\n", message(head("bob", i)), len(headers), len(headers)+1, headers)
+	_, err := fmt.Fprintf(w.conn, "HPUB %s %d %d\r\n%sx\r\n", natsSubject(head("bob", i)), len(headers), len(headers)+1, headers)
 	if err == nil {
-		err = w.nc.FlushTimeout(hang)
+		err = w.nc.FlushTimeout(waitTimeout)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ const (
 
 // forgedHeaders lists header blocks with which bob tries to stop the common stream from copying a
 // victim's heads.
-var blocks = []string{
+var forgedHeaders = []string{
 	forged + "\r\n\r\n",
 	cover + forged + "\r\n\r\n",
 	cover + cover + forged + "\r\n\r\n",
@@ -77,10 +77,10 @@ var blocks = []string{
 // Bob's forged headers must not permanently keep other members' heads out of the common stream.
 // Copying may stall after a server restart, but jet.Retake, which jet.Watch normally calls, must
 // resume it.
-func TestHeadersConcernTheirWriterOnly(t *testing.T) {
+func TestRetakeRecoversFromForgedHeaders(t *testing.T) {
 	t.Parallel()
 	members := []string{"bob"}
-	for i := range blocks {
+	for i := range forgedHeaders {
 		members = append(members, fmt.Sprint("victim", i))
 	}
 	s := servertest.New(t, 1, false, members...)
@@ -89,8 +89,8 @@ func TestHeadersConcernTheirWriterOnly(t *testing.T) {
 		mustAppend(t, s.Open(t, victim), head(victim, 0))
 	}
 	s.Settle(t)
-	bob := newWire(t, s)
-	for i, block := range blocks {
+	bob := newRawConn(t, s)
+	for i, block := range forgedHeaders {
 		bob.send(t, i, "NATS/1.0\r\n"+strings.ReplaceAll(block, "VICTIM", members[1+i]))
 	}
 	s.Settle(t)
@@ -99,7 +99,7 @@ func TestHeadersConcernTheirWriterOnly(t *testing.T) {
 	missing := map[string]string{}
 	for i, victim := range members[1:] {
 		mustAppend(t, s.Open(t, victim), head(victim, 1))
-		missing[head(victim, 1)] = blocks[i]
+		missing[head(victim, 1)] = forgedHeaders[i]
 	}
 	operator, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(servertest.Operator))
 	if err != nil {
@@ -111,7 +111,7 @@ func TestHeadersConcernTheirWriterOnly(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), hang)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	err = s.Open(t, servertest.Auditor).Tail(ctx, 0, bus.Heads, func(r bus.Record) error {
 		if string(r.Data) == r.Subject {
@@ -128,7 +128,7 @@ func TestHeadersConcernTheirWriterOnly(t *testing.T) {
 }
 
 // A head that cannot be copied to the common stream blocks only its own writer.
-func TestBobSilencesHimself(t *testing.T) {
+func TestUncopyableHeadBlocksOnlyItsWriter(t *testing.T) {
 	t.Parallel()
 	// These headers just fit the server's 64 KiB limit, but copying the message to another stream
 	// adds one more header.
@@ -145,7 +145,7 @@ func TestBobSilencesHimself(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, operator := open(t, 1, 0)
+			s, operator := startSite(t, 1, 0)
 			js, err := jetstream.New(operator)
 			if err != nil {
 				t.Fatal(err)
@@ -159,12 +159,12 @@ func TestBobSilencesHimself(t *testing.T) {
 			if _, err := js.UpdateStream(t.Context(), config); err != nil {
 				t.Fatal(err)
 			}
-			newWire(t, s).send(t, 0, c.headers)
+			newRawConn(t, s).send(t, 0, c.headers)
 			mustAppend(t, s.Open(t, "bob"), head("bob", 1))
 			if c.want.Missing() == 0 {
 				s.Settle(t)
 			}
-			work(t, s, 10)
+			exchangeHeads(t, s, 10)
 			if all, err := jet.Follow(t.Context(), operator, s.Log()); err != nil || all["bob"] != c.want {
 				t.Errorf("bob's heads: %+v, %v, want %+v", all["bob"], err, c.want)
 			}

@@ -22,21 +22,21 @@ import (
 )
 
 // externalConfig is the base configuration of an externally operated server.
-const theirs = `
+const externalConfig = `
 listen: "127.0.0.1:-1"
 jetstream: {store_dir: %q, sync_interval: always}
 `
 
 // startExternal starts a server with extra appended to externalConfig, and prepares the log.
-func configure(t *testing.T, s *servertest.Site, more string) {
+func startExternal(t *testing.T, s *servertest.Site, extra string) {
 	t.Helper()
-	s.Edit = func(string) string { return fmt.Sprintf(theirs, s.Config.Servers[0].StoreDir) + more }
+	s.Edit = func(string) string { return fmt.Sprintf(externalConfig, s.Config.Servers[0].StoreDir) + extra }
 	s.StartAll(t)
 }
 
 // checkAccess verifies that the members and the auditor can use the log normally, and that several
 // forbidden operations are denied.
-func shared(t *testing.T, s *servertest.Site) {
+func checkAccess(t *testing.T, s *servertest.Site) {
 	t.Helper()
 	alice, bob, auditor := s.Open(t, "alice"), s.Open(t, "bob"), s.Open(t, servertest.Auditor)
 	const heads = 100
@@ -60,7 +60,7 @@ func shared(t *testing.T, s *servertest.Site) {
 			t.Errorf("stats are %+v, want zeros", stats)
 		}
 	}
-	answeredOnce(t, s)
+	checkAnsweredOnce(t, s)
 	_, private := auditor.Get(t.Context(), part("alice", "bob", 0))
 	for call, err := range map[string]error{
 		"Append of another's head":      bob.Append(t.Context(), head("alice", heads), []byte("x")),
@@ -82,15 +82,15 @@ func TestIncludedAccounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	beside := filepath.Dir(s.Config.Servers[0].StoreDir) // directory of the server's configuration file
-	if err := os.WriteFile(filepath.Join(beside, "accounts.conf"), []byte(accounts), 0o600); err != nil {
+	configDir := filepath.Dir(s.Config.Servers[0].StoreDir) // directory of the server's configuration file
+	if err := os.WriteFile(filepath.Join(configDir, "accounts.conf"), []byte(accounts), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	configure(t, s, `accounts {
+	startExternal(t, s, `accounts {
 		SHOP: {jetstream: enabled, users: [{user: shop, password: shop}]}
 		include "accounts.conf"
 	}`)
-	shared(t, s)
+	checkAccess(t, s)
 }
 
 // A stock nats-server with no accounts admits everybody, so the generated configuration must fail
@@ -220,8 +220,8 @@ func TestAccountsMadeByScript(t *testing.T) {
 		owner=$(nsc describe account --name RISKPROP --field sub | tr -d '"')
 		nsc add import --account SHOP --src-account "$owner" --service --remote-subject 'heads.*.risk.*.*.*.all.alice.head'`)
 	bob, shop := o.intruder("RISKPROP-bob"), o.intruder("SHOP")
-	configure(t, s, o.run("nsc generate config --mem-resolver"))
-	shared(t, s)
+	startExternal(t, s, o.run("nsc generate config --mem-resolver"))
+	checkAccess(t, s)
 	checkViewer(t, s, viewer)
 	for _, name := range []string{"alice", "bob"} {
 		user := o.run("nsc describe user --json --account RISKPROP-" + name + " --name " + name)

@@ -84,7 +84,7 @@ func TestWhereAServerListens(t *testing.T) {
 
 // Servers must advertise their routes by host name. The route certificates do not list the IP
 // address, so a server that learnt of a peer by address would keep failing to connect to it.
-func TestServersKnowOneAnotherByName(t *testing.T) {
+func TestRoutesAreAdvertisedByHostName(t *testing.T) {
 	t.Parallel()
 	s := servertest.New(t, 3, true, "alice")
 	s.Config.Servers[1].Host = "nats-2.example.com"
@@ -135,7 +135,7 @@ func TestPathsAreQuoted(t *testing.T) {
 	}
 }
 
-func TestNodesHaveNames(t *testing.T) {
+func TestServerName(t *testing.T) {
 	if got := fmt.Sprint(serverconf.ServerName(0), serverconf.ServerName(2)); got != "nats-1nats-3" {
 		t.Error(got)
 	}

@@ -6,7 +6,7 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-func TestMemberTellsMissingLog(t *testing.T) {
+func TestMemberDetectsMissingLog(t *testing.T) {
 	t.Parallel()
 	site := servertest.New(t, 1, false, "alice", "bob", "charlie")
 	site.StartAll(t)

@@ -71,6 +71,6 @@ func TestViewer(t *testing.T) {
 	s := servertest.New(t, 1, false, "alice", "bob")
 	viewer := addViewer(t, s)
 	s.StartAll(t)
-	shared(t, s)
+	checkAccess(t, s)
 	checkViewer(t, s, viewer)
 }

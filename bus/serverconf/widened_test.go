@@ -21,7 +21,7 @@ type widening struct {
 }
 
 // apply returns a function that adds w to a server configuration. bobKey is bob's public nkey.
-func (w widening) apply(t *testing.T, bob string) func(string) string {
+func (w widening) apply(t *testing.T, bobKey string) func(string) string {
 	insert := func(text, after, more string) string {
 		if strings.Count(text, after) != 1 {
 			t.Errorf("the configuration has %q %d times, want once", after, strings.Count(text, after))
@@ -30,7 +30,7 @@ func (w widening) apply(t *testing.T, bob string) func(string) string {
 	}
 	return func(text string) string {
 		if w.publish != "" {
-			text = insert(text, fmt.Sprintf(`{nkey: "%s", permissions: {publish: [`, bob), fmt.Sprintf(`"%s", `, w.publish))
+			text = insert(text, fmt.Sprintf(`{nkey: "%s", permissions: {publish: [`, bobKey), fmt.Sprintf(`"%s", `, w.publish))
 		}
 		if w.subscribe != "" {
 			text = insert(text, `subscribe: ["_INBOX_bob.>"`, fmt.Sprintf(`, "%s"`, w.subscribe))
@@ -39,7 +39,7 @@ func (w widening) apply(t *testing.T, bob string) func(string) string {
 		if w.service != "" {
 			exports = insert(exports, "exports: [", fmt.Sprintf(`{service: "%s", accounts: ["RISKPROP-bob"]}`, w.service))
 			imports = strings.Replace(imports, "imports: [",
-				fmt.Sprintf(`imports: [{service: {account: RISKPROP, subject: "%s"}, to: "%s"}`, w.service, local(w.service)), 1)
+				fmt.Sprintf(`imports: [{service: {account: RISKPROP, subject: "%s"}, to: "%s"}`, w.service, localSubject(w.service)), 1)
 		}
 		if w.stream != "" {
 			exports = insert(exports, "exports: [", fmt.Sprintf(`{stream: "%s", accounts: ["RISKPROP-bob"]}`, w.stream))
@@ -52,7 +52,7 @@ func (w widening) apply(t *testing.T, bob string) func(string) string {
 
 // localSubject returns the subject under which bob's account imports service, with $1, $2, … in
 // place of wildcards.
-func local(service string) string {
+func localSubject(service string) string {
 	service = strings.Replace(service, jet.DefaultAPIPrefix, jet.MemberAPIPrefix, 1)
 	for n := 1; strings.Contains(service, "*"); n++ {
 		service = strings.Replace(service, "*", fmt.Sprint("$", n), 1)
@@ -102,7 +102,7 @@ func TestAttacksDetectPermissions(t *testing.T) {
 			s := servertest.New(t, 1, false, "alice", "bob", "charlie")
 			s.Edit = w.apply(t, s.Credentials("bob").NKey)
 			s.Start(t, 0)
-			if got := permitted(t, newAttacker(t, s)); got != w.caughtBy {
+			if got := firstPermitted(t, newAttacker(t, s)); got != w.caughtBy {
 				t.Errorf("detected by %q, want %q", got, w.caughtBy)
 			}
 		})
@@ -111,7 +111,7 @@ func TestAttacksDetectPermissions(t *testing.T) {
 
 // firstPermitted returns the name of the first attack that the server should deny but permits, or
 // "" if there is none.
-func permitted(t *testing.T, bob *attacker) string {
+func firstPermitted(t *testing.T, bob *attacker) string {
 	t.Helper()
 	for _, x := range attacks() {
 		if x.legal {
@@ -149,7 +149,7 @@ func TestAttacksDetectServices(t *testing.T) {
 	} {
 		t.Run(w.service+w.stream, func(t *testing.T) {
 			t.Parallel()
-			err := try(t, newVictims(t, false, withoutPermissions, w), false)
+			err := runAttacks(t, newVictims(t, false, withoutPermissions, w), false)
 			if err == nil || !strings.HasPrefix(err.Error(), w.caughtBy+" (") {
 				t.Errorf("detected by %v, want %s", err, w.caughtBy)
 			}

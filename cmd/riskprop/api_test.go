@@ -84,7 +84,7 @@ func TestPackageMap(t *testing.T) {
 // publicPackages returns the import paths that another module can use.
 func publicPackages(t *testing.T) (paths []string) {
 	for folder := range imports(t, moduleRoot(t)) {
-		if !below(folder, "cmd") && !strings.Contains(folder, "/internal") {
+		if !isWithin(folder, "cmd") && !strings.Contains(folder, "/internal") {
 			paths = append(paths, module+"/"+folder)
 		}
 	}

@@ -38,7 +38,7 @@ func copyConfigs(t *testing.T, port int) string {
 	t.Helper()
 	dir := t.TempDir()
 	change := strings.NewReplacer(":4222", fmt.Sprint(":", port), ":8222", fmt.Sprint(":", port+1), "key_bits: 2048", "key_bits: 512")
-	for _, path := range glob(t, "*.*") {
+	for _, path := range globConfigs(t, "*.*") {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -81,14 +81,14 @@ func TestConfigsScript(t *testing.T) {
 		t.Errorf("%d sessions have ended well:\n%s", n, out)
 	}
 	compareWithPlain(t, work, data)
-	noSecrets(t, work, out)
-	keyCommands(t, binary, work)
+	checkNoSecrets(t, work, out)
+	checkKeyCommands(t, binary, work)
 }
 
 // checkKeyCommands restarts the server from run.sh, generates a key for version 2 sessions, and
 // shows, exports and imports a key share. Importing with the wrong passphrase or at another bank
 // must fail.
-func keyCommands(t *testing.T, binary, work string) {
+func checkKeyCommands(t *testing.T, binary, work string) {
 	t.Helper()
 	server := exec.Command(binary, "server", "--config", filepath.Join(work, "nats", "nats-1.conf"))
 	if err := server.Start(); err != nil {
@@ -164,7 +164,7 @@ func parseScores(t *testing.T, path string) []ledger.Score {
 
 // checkNoSecrets checks that out contains no seeds, account IDs or scores, and that secret files
 // under work are accessible only to their owner.
-func noSecrets(t *testing.T, work string, out []byte) {
+func checkNoSecrets(t *testing.T, work string, out []byte) {
 	t.Helper()
 	for _, bank := range []string{"alice", "bob", "charlie"} {
 		identity, err := os.ReadFile(filepath.Join(work, bank, "identity.yaml"))
@@ -206,9 +206,9 @@ func noSecrets(t *testing.T, work string, out []byte) {
 }
 
 // TestConfigsParse checks that the example party and session files are valid.
-func TestConfigsAreRead(t *testing.T) {
+func TestConfigsParse(t *testing.T) {
 	values := strings.NewReplacer("DEADLINE ", "10d after 2026-12 ", "MONTH", "2026-12")
-	for _, path := range append(glob(t, "*.yaml"), glob(t, "systemd/*.yaml")...) {
+	for _, path := range append(globConfigs(t, "*.yaml"), globConfigs(t, "systemd/*.yaml")...) {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -229,7 +229,7 @@ func TestConfigsAreRead(t *testing.T) {
 }
 
 // globConfigs returns the files in configsFolder that match pattern.
-func glob(t *testing.T, pattern string) []string {
+func globConfigs(t *testing.T, pattern string) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(configsFolder, pattern))
 	if err != nil || len(paths) == 0 {

@@ -291,7 +291,7 @@ func TestReadmeFigures(t *testing.T) {
 }
 
 // TestMarkdownLinksResolve checks the file and anchor of every relative link in the documentation.
-func TestLinksLeadSomewhere(t *testing.T) {
+func TestMarkdownLinksResolve(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	root, count := moduleRoot(t), 0
@@ -317,7 +317,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 
 // TestMessageLinksResolve checks that the manual pages and anchors cited in messages, templates and
 // shipped files exist.
-func TestMessagesLeadSomewhere(t *testing.T) {
+func TestMessageLinksResolve(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	root := os.DirFS(moduleRoot(t))

@@ -25,7 +25,7 @@ func TestHandbook(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	root := runPages(t, "", "docs/deployment.md", "docs/audit.md", "docs/operations.md")
-	checkStory(t, root, "alice.grant", "nats/store-3")
+	checkTutorialFiles(t, root, "alice.grant", "nats/store-3")
 }
 
 // TestHandbookOnStockServer runs the commands in docs/deployment.md against a stock nats-server.
@@ -33,10 +33,10 @@ func TestHandbookOnStockServer(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	root := runPages(t, clitest.Build(t, clitest.StockServer), "docs/deployment.md")
-	checkStory(t, root)
+	checkTutorialFiles(t, root)
 }
 
-func TestEarlierHandbook(t *testing.T) {
+func TestHandbookLegacyWorkflows(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	root := runPages(t, "", "docs/versions.md")
@@ -49,7 +49,7 @@ func TestEarlierHandbook(t *testing.T) {
 
 // checkTutorialFiles checks the files written by the tutorial in docs/deployment.md. The paths in
 // files must also exist.
-func checkStory(t *testing.T, root string, files ...string) {
+func checkTutorialFiles(t *testing.T, root string, files ...string) {
 	t.Helper()
 	for file, want := range map[string]string{
 		"alice/scores/neighbourhood-2026-10/cases.csv": "reported", // regenerated to include the alerts' outcomes
@@ -206,7 +206,7 @@ func TestDocumentedCommands(t *testing.T) {
 		}
 		count += len(commands)
 		for _, command := range commands {
-			if err := understood(strings.Fields(command)); err != nil {
+			if err := checkCommandLine(strings.Fields(command)); err != nil {
 				t.Errorf("%s: riskprop %s: %v", file, command, err)
 			}
 		}
@@ -215,7 +215,7 @@ func TestDocumentedCommands(t *testing.T) {
 		t.Errorf("only %d commands were found", count)
 	}
 	for _, wrong := range []string{"bogus", "log bogus", "party --bogus", "party bogus", "demo --method bogus"} {
-		if understood(strings.Fields(wrong)) == nil {
+		if checkCommandLine(strings.Fields(wrong)) == nil {
 			t.Errorf("riskprop %s is understood", wrong)
 		}
 	}
@@ -230,14 +230,14 @@ func TestDeployedCommands(t *testing.T) {
 		"systemd/*.service": `(?m)^Exec\w+=\S*/riskprop (.*)`,
 		"kubernetes/*.yaml": `args: \[(.*)\]`,
 	} {
-		for _, path := range glob(t, files) {
+		for _, path := range globConfigs(t, files) {
 			text, err := os.ReadFile(path)
 			commands := captures(pattern, flat.Replace(string(text)))
 			if len(commands) == 0 && filepath.Base(path) != "access.yaml" { // its pods just sleep, for interactive use
 				t.Errorf("%s has no command: %v", path, err)
 			}
 			for _, command := range commands {
-				if err := understood(strings.Fields(command)); err != nil {
+				if err := checkCommandLine(strings.Fields(command)); err != nil {
 					t.Errorf("%s: riskprop %s: %v", path, command, err)
 				}
 			}
@@ -247,7 +247,7 @@ func TestDeployedCommands(t *testing.T) {
 
 // checkCommandLine returns an error if args does not parse. It tolerates missing required
 // arguments, because the documentation often shows partial commands.
-func understood(args []string) error {
+func checkCommandLine(args []string) error {
 	err := cli.Parse(args)
 	incomplete := regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|` +
 		`(audit )?replay: nothing to (replay|audit)|audit sessions: nothing to list|check: no data to check)`)

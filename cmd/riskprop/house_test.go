@@ -20,11 +20,11 @@ import (
 
 // An importRule lists the imports allowed in one folder's non-test files. Standard library imports
 // are restricted only by kind.
-type row struct {
-	folder string
-	kind   kind
-	ours   string // allowed folders of this module; "x/*" matches all below x, "*" matches all
-	others string // allowed third-party modules; "*" matches all, subject to allowedImporters
+type importRule struct {
+	folder     string
+	kind       kind
+	local      string // allowed folders of this module; "x/*" matches all below x, "*" matches all
+	thirdParty string // allowed third-party modules; "*" matches all, subject to allowedImporters
 }
 
 type kind string
@@ -36,9 +36,9 @@ const (
 
 // importRules returns the allowed imports of every package. The tests fail on an unlisted import, a
 // package without a rule, or a rule without a package.
-func arrows() []row {
+func importRules() []importRule {
 	const std, x, zerolog, command = "", "golang.org/x", "github.com/rs/zerolog", "cmd/riskprop/internal"
-	return slices.Concat(commandRows(), []row{
+	return slices.Concat(commandRules(), []importRule{
 		// Arithmetic and cryptographic primitives.
 		{"crypto/modular", pure, "crypto/modular/internal/*", x},
 		{"crypto/modular/internal/avx2", pure, "", x},
@@ -188,7 +188,7 @@ func arrows() []row {
 // commandRules returns the import rules for cmd/riskprop/internal. Engine packages may import the
 // library and other engines, but not the flag and terminal helpers under cli. A command may also
 // import those helpers and its own subpackages, but no other command.
-func commandRows() (rows []row) {
+func commandRules() (rows []importRule) {
 	const (
 		internal = "cmd/riskprop/internal/"
 		engines  = `convert convert/cell convert/columns convert/preset convert/sniff
@@ -203,29 +203,29 @@ func commandRows() (rows []row) {
 	)
 	ours := "bus bus/* crypto/* schema party party/* exampledata cmd/internal/cluster " + internal + "engine/*"
 	for name := range strings.FieldsSeq(engines) {
-		rows = append(rows, row{internal + "engine/" + name, shell, ours, "*"})
+		rows = append(rows, importRule{internal + "engine/" + name, shell, ours, "*"})
 	}
 	for name := range strings.FieldsSeq(helpers) {
 		ours += " " + internal + "cli/" + name
 	}
 	for name := range strings.FieldsSeq(helpers) {
-		rows = append(rows, row{internal + "cli/" + name, shell, ours, "*"})
+		rows = append(rows, importRule{internal + "cli/" + name, shell, ours, "*"})
 	}
 	for name := range strings.FieldsSeq(commands) {
-		rows = append(rows, row{internal + name, shell, ours + " " + internal + name + "/*", "*"})
+		rows = append(rows, importRule{internal + name, shell, ours + " " + internal + name + "/*", "*"})
 	}
 	return rows
 }
 
 // impurePackages returns the standard packages that provide I/O or nondeterminism. Pure packages
 // may not import them or their subpackages.
-func impure() []string {
+func impurePackages() []string {
 	return []string{"C", "crypto/rand", "log", "math/rand", "net", "os", "plugin", "syscall", "time"}
 }
 
 // allowedImporters maps each restricted third-party module to the only folders that may import it.
 // It overrides "*" in an importRule.
-func owners() map[string]string {
+func allowedImporters() map[string]string {
 	return map[string]string{
 		"github.com/nats-io/nats.go":        "bus/jet party/riskprop/internal/workers party/riskprop cmd/example",
 		"github.com/nats-io/nats-server/v2": "bus/natsserver bus/jet",
@@ -252,26 +252,26 @@ func topLevel() []string {
 const module = "riskprop"
 
 // isWithin reports whether path is root or a descendant of it.
-func below(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }
+func isWithin(path, root string) bool { return path == root || strings.HasPrefix(path, root+"/") }
 
 // check returns an error if r.folder may not import path.
-func (r row) check(path string) error {
+func (r importRule) check(path string) error {
 	first, rest, _ := strings.Cut(path, "/")
 	switch {
 	case first == module:
-		if !slices.ContainsFunc(strings.Fields(r.ours), func(allowed string) bool { return matchesFolder(allowed, rest) }) {
-			return fmt.Errorf("%s must not import %s, only %q of this module", r.folder, path, r.ours)
+		if !slices.ContainsFunc(strings.Fields(r.local), func(allowed string) bool { return matchesFolder(allowed, rest) }) {
+			return fmt.Errorf("%s must not import %s, only %q of this module", r.folder, path, r.local)
 		}
 	case strings.Contains(first, "."):
-		for owned, owner := range owners() {
-			if below(path, owned) && !slices.Contains(strings.Fields(owner), r.folder) {
+		for owned, owner := range allowedImporters() {
+			if isWithin(path, owned) && !slices.Contains(strings.Fields(owner), r.folder) {
 				return fmt.Errorf("%s must not import %s: only %s does", r.folder, path, owner)
 			}
 		}
-		if !slices.ContainsFunc(strings.Fields(r.others), func(allowed string) bool { return allowed == "*" || below(path, allowed) }) {
-			return fmt.Errorf("%s must not import %s, only %q of others", r.folder, path, r.others)
+		if !slices.ContainsFunc(strings.Fields(r.thirdParty), func(allowed string) bool { return allowed == "*" || isWithin(path, allowed) }) {
+			return fmt.Errorf("%s must not import %s, only %q of others", r.folder, path, r.thirdParty)
 		}
-	case r.kind == pure && slices.ContainsFunc(impure(), func(root string) bool { return below(path, root) }):
+	case r.kind == pure && slices.ContainsFunc(impurePackages(), func(root string) bool { return isWithin(path, root) }):
 		return fmt.Errorf("%s is pure and must not import %s", r.folder, path)
 	}
 	return nil
@@ -361,11 +361,11 @@ func skipFolder(root, path string) error {
 	return filepath.SkipDir
 }
 
-func TestImportsFollowTheArrows(t *testing.T) {
+func TestImportsFollowRules(t *testing.T) {
 	t.Parallel()
 	found := imports(t, moduleRoot(t))
-	rows := map[string]row{}
-	for _, r := range arrows() {
+	rows := map[string]importRule{}
+	for _, r := range importRules() {
 		if _, twice := rows[r.folder]; twice {
 			t.Errorf("%s has two rows", r.folder)
 		}
@@ -391,9 +391,9 @@ func TestImportsFollowTheArrows(t *testing.T) {
 
 // TestImportRuleCheck tests the import checker itself on known forbidden and allowed imports, and
 // pins the set of pure packages.
-func TestArrowsRefuse(t *testing.T) {
-	rows := map[string]row{}
-	for _, r := range arrows() {
+func TestImportRuleCheck(t *testing.T) {
+	rows := map[string]importRule{}
+	for _, r := range importRules() {
 		rows[r.folder] = r
 	}
 	for _, arrow := range []string{
@@ -432,7 +432,7 @@ func TestArrowsRefuse(t *testing.T) {
 		}
 	}
 	for folder, r := range rows {
-		isPureCrypto := below(folder, "crypto") && folder != "crypto/modular/internal/choice"
+		isPureCrypto := isWithin(folder, "crypto") && folder != "crypto/modular/internal/choice"
 		core := isPureCrypto || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
 				"party/cases party/internal/job party/analysis/internal/htmlreport/layered party/parallel "+
@@ -446,10 +446,10 @@ func TestArrowsRefuse(t *testing.T) {
 
 // TestPackagesLinkToEntryPoint checks that every other public package's comment links to
 // party/riskprop, the library's entry point.
-func TestPackagesLeadToTheEntryPoint(t *testing.T) {
+func TestPackagesLinkToEntryPoint(t *testing.T) {
 	root := moduleRoot(t)
 	for folder := range imports(t, root) {
-		if below(folder, "cmd") || strings.Contains(folder, "/internal") || folder == "party/riskprop" {
+		if isWithin(folder, "cmd") || strings.Contains(folder, "/internal") || folder == "party/riskprop" {
 			continue
 		}
 		paths, err := filepath.Glob(filepath.Join(root, folder, "*.go"))
@@ -474,11 +474,11 @@ func TestTopLevel(t *testing.T) {
 	ignored := strings.Fields(".* " + readPage(t, ".gitignore")) // includes the output of the README's commands
 	for _, entry := range entries {
 		name := entry.Name()
-		passing := slices.ContainsFunc(ignored, func(pattern string) bool {
+		isIgnored := slices.ContainsFunc(ignored, func(pattern string) bool {
 			matched, _ := filepath.Match(strings.Trim(pattern, "/"), name) // a bad pattern matches nothing
 			return matched
 		})
-		if !passing && !slices.Contains(topLevel(), name) {
+		if !isIgnored && !slices.Contains(topLevel(), name) {
 			t.Errorf("%s does not belong to the top level", name)
 		}
 	}
@@ -486,7 +486,7 @@ func TestTopLevel(t *testing.T) {
 
 // TestMaxMembersAgree checks that the server configuration and the roster have the same member
 // limit. The constant is duplicated because the bus packages may not import schema.
-func TestMostMembers(t *testing.T) {
+func TestMaxMembersAgree(t *testing.T) {
 	long.NoRace(t)
 	if serverconf.MaxMembers != schema.MaxMembers {
 		t.Errorf("%d members on the servers, %d in a roster", serverconf.MaxMembers, schema.MaxMembers)

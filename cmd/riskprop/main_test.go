@@ -26,7 +26,7 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 		scripts.Cmds = scriptCommands()
 	}
 	clitest.Scripts(t, scripts, func(env *testscript.Env) error {
-		env.Values[ensembleKey{}] = &ensemble{t: env.T()}
+		env.Values[scriptStateKey{}] = &scriptState{t: env.T()}
 		return setup(env)
 	})
 }
@@ -38,15 +38,15 @@ func scriptCommands() map[string]clitest.Command {
 	maps.Copy(commands, map[string]clitest.Command{
 		"status": func(ts *testscript.TestScript, neg bool, args []string) {
 			status(ts, neg, args)
-			ensembleOf(ts).hear(args[1:], ts.ReadFile("stdout"), ts.ReadFile("stderr"))
+			stateOf(ts).recordOutput(args[1:], ts.ReadFile("stdout"), ts.ReadFile("stderr"))
 		},
 		"banks":    clitest.Strict(makeBanks, 0, 0),
 		"serve":    serve,
 		"reload":   clitest.Strict(reload, 0, 0),
-		"take":     clitest.Strict(take, 3, math.MaxInt),
-		"due":      clitest.Strict(due, 2, 2),
-		"quicken":  clitest.Strict(quicken, 1, 1),
-		"discreet": clitest.Strict(discreet, 1, 1),
+		"take":     clitest.Strict(runParties, 3, math.MaxInt),
+		"due":      clitest.Strict(addDeadline, 2, 2),
+		"quicken":  clitest.Strict(weakenShareFile, 1, 1),
+		"discreet": clitest.Strict(checkNoLeaks, 1, 1),
 
 		"crash-old": clitest.Strict(crashOld, 2, math.MaxInt),
 		"extends":   clitest.Strict(extends, 2, 2),

@@ -43,7 +43,7 @@ func documents(t *testing.T, root string) map[string][]string {
 }
 
 // forEachComment calls check for every comment group in the module's Go files.
-func comments(t *testing.T, root string, check func(place, folder, text string)) {
+func forEachComment(t *testing.T, root string, check func(place, folder, text string)) {
 	t.Helper()
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -73,13 +73,13 @@ func comments(t *testing.T, root string, check func(place, folder, text string))
 
 // TestCommentReferencesResolve checks that the documents and section numbers cited in Go comments
 // exist.
-func TestReferencesLeadSomewhere(t *testing.T) {
+func TestCommentReferencesResolve(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	root := moduleRoot(t)
 	known, count := documents(t, root), 0
 	reference := regexp.MustCompile(`([A-Za-z0-9_./-]+\.md)(?:, sections? ([0-9]+(?:\.[0-9]+)*)(?:(?: to |, | and )([0-9]+(?:\.[0-9]+)*))?)?`)
-	comments(t, root, func(place, folder, text string) {
+	forEachComment(t, root, func(place, folder, text string) {
 		for _, match := range reference.FindAllStringSubmatch(text, -1) {
 			count++
 			headings := headingsOf(known, folder, match[1])
@@ -124,19 +124,19 @@ func hasSection(headings []string, section string) bool {
 
 // TestDocLinksResolve checks that each unqualified doc link refers to a declaration in the same
 // package.
-func TestDocLinksLeadSomewhere(t *testing.T) {
+func TestDocLinksResolve(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	root := moduleRoot(t)
 	names := make(map[string]map[string]bool) // declared names, keyed by folder
 	for folder := range imports(t, root) {
-		names[folder] = declared(t, filepath.Join(root, folder))
+		names[folder] = declaredNames(t, filepath.Join(root, folder))
 	}
 	link := regexp.MustCompile(`\[\*?([A-Z][A-Za-z0-9]*(?:\.[A-Z][A-Za-z0-9]*)?)\](?:[^(\[:]|$)`)
-	source := regexp.MustCompile(`^[A-Z]+[0-9]+$|^[A-Z][A-Za-z+]*[0-9]{2}$`) // a citation such as [BF97]
-	comments(t, root, func(place, folder, text string) {
+	citation := regexp.MustCompile(`^[A-Z]+[0-9]+$|^[A-Z][A-Za-z+]*[0-9]{2}$`) // a citation such as [BF97]
+	forEachComment(t, root, func(place, folder, text string) {
 		for _, match := range link.FindAllStringSubmatch(text, -1) {
-			if !source.MatchString(match[1]) && !names[folder][match[1]] {
+			if !citation.MatchString(match[1]) && !names[folder][match[1]] {
 				t.Errorf("%s: there is no %s in %s", place, match[1], folder)
 			}
 		}
@@ -145,7 +145,7 @@ func TestDocLinksLeadSomewhere(t *testing.T) {
 
 // declaredNames returns the names declared in folder's Go files. Fields and methods appear as
 // Type.Name.
-func declared(t *testing.T, folder string) map[string]bool {
+func declaredNames(t *testing.T, folder string) map[string]bool {
 	t.Helper()
 	names := make(map[string]bool)
 	paths, err := filepath.Glob(filepath.Join(folder, "*.go"))

@@ -88,17 +88,17 @@ func TestReleases(t *testing.T) {
 
 // makeRelease runs script to write release fixtures to outDir. Key generation takes a random number
 // of rounds, all of which are recorded, so it retries until the files fit in maxBytes.
-func makeRelease(t *testing.T, script, release, made string, maxBytes int64) {
+func makeRelease(t *testing.T, script, release, outDir string, maxBytes int64) {
 	write := func(t *testing.T) {
 		port := clitest.FreePorts(t, 1)
 		runScripts(t, testscript.Params{Files: []string{script}}, func(env *testscript.Env) error {
 			env.Setenv("RELEASE", release)
 			env.Setenv("PORT", strconv.Itoa(port))
-			return os.RemoveAll(made)
+			return os.RemoveAll(outDir)
 		})
 	}
-	for t.Run("make", write) && folderSize(t, made) > maxBytes {
-		t.Logf("the files take %d bytes, and may take %d: making them again", folderSize(t, made), maxBytes)
+	for t.Run("make", write) && folderSize(t, outDir) > maxBytes {
+		t.Logf("the files take %d bytes, and may take %d: making them again", folderSize(t, outDir), maxBytes)
 	}
 }
 

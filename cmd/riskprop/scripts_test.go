@@ -27,48 +27,50 @@ import (
 )
 
 // scriptState holds a script's running server and the output collected from its commands.
-type ensemble struct {
-	t      testscript.T
-	pace   time.Duration // duration of makeBanks, a measure of machine speed
-	said   transcript
-	shares []string     // key shares decrypted by weakenShareFile
-	stop   func() error // stops the server; nil if none is running
-	reload func() error // makes the server reload its configuration
+type scriptState struct {
+	t         testscript.T
+	setupTime time.Duration // duration of makeBanks, a measure of machine speed
+	output    syncBuffer
+	shares    []string     // key shares decrypted by weakenShareFile
+	stop      func() error // stops the server; nil if none is running
+	reload    func() error // makes the server reload its configuration
 }
 
 // syncBuffer is a text buffer that is safe for concurrent use.
-type transcript struct {
+type syncBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (w *transcript) Write(p []byte) (int, error) {
+func (w *syncBuffer) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.text.Write(p)
 }
 
-func (w *transcript) String() string {
+func (w *syncBuffer) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.text.String()
 }
 
-type ensembleKey struct{}
+type scriptStateKey struct{}
 
-func ensembleOf(ts *testscript.TestScript) *ensemble { return ts.Value(ensembleKey{}).(*ensemble) }
+func stateOf(ts *testscript.TestScript) *scriptState {
+	return ts.Value(scriptStateKey{}).(*scriptState)
+}
 
 // recordOutput saves a command's output for checkNoLeaks. It skips plain, demo and doctor, which
 // may show accounts to the data's owner.
-func (e *ensemble) hear(args []string, texts ...string) {
+func (e *scriptState) recordOutput(args []string, texts ...string) {
 	if len(args) > 0 && slices.Contains([]string{"plain", "demo", "doctor"}, args[0]) {
 		return
 	}
-	fmt.Fprint(&e.said, strings.Join(texts, ""))
+	fmt.Fprint(&e.output, strings.Join(texts, ""))
 }
 
 // processTimeout limits how long a script waits for a process to respond or exit.
-const patience = 2 * time.Minute
+const processTimeout = 2 * time.Minute
 
 // program returns a command that runs riskprop with args in the script's directory.
 func program(ctx context.Context, ts *testscript.TestScript, args ...string) *exec.Cmd {
@@ -91,14 +93,14 @@ func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 	ts.Setenv("SPARE_PORT", strconv.Itoa(free+1))
 	port := strconv.Itoa(free)
 	ts.Setenv("SERVER", "127.0.0.1:"+port)
-	puts := []string{"consortium"}
+	consortiumArgs := []string{"consortium"}
 	for _, name := range []string{"alice", "bob", "charlie", "operator", "auditor"} {
 		init := []string{"init", name, "--dir", name}
 		if name == "operator" || name == "auditor" {
 			init = append(init, "--role", name)
 		}
 		ts.Check(ts.Exec("riskprop", init...))
-		puts = append(puts, name+"/"+name+".pub.yaml")
+		consortiumArgs = append(consortiumArgs, name+"/"+name+".pub.yaml")
 		text, err := os.ReadFile(filepath.Join(configsFolder, name+".yaml"))
 		ts.Check(err)
 		text = bytes.ReplaceAll(text, []byte(":4222"), []byte(":"+port))
@@ -108,19 +110,19 @@ func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 		text = bytes.ReplaceAll(text, []byte("hub_limit:"), []byte("# hub_limit:"))
 		ts.Check(os.WriteFile(ts.MkAbs(name+".yaml"), text, 0o600))
 	}
-	ts.Check(ts.Exec("riskprop", puts...))
+	ts.Check(ts.Exec("riskprop", consortiumArgs...))
 	ts.Check(os.WriteFile(ts.MkAbs("consortium.yaml"), []byte(ts.ReadFile("stdout")), 0o600))
 	ts.Check(ts.Exec("riskprop", "server-config", "--consortium", "consortium.yaml", "--out", "nats", "--dev-ca", "--port", port, "--monitor-port", "0"))
-	ensembleOf(ts).pace = time.Since(start)
+	stateOf(ts).setupTime = time.Since(start)
 }
 
 // chanWriter buffers each write and also sends it on texts.
-type told struct {
+type chanWriter struct {
 	all   bytes.Buffer
 	texts chan string
 }
 
-func (w *told) Write(p []byte) (int, error) {
+func (w *chanWriter) Write(p []byte) (int, error) {
 	w.texts <- string(p)
 	return w.all.Write(p)
 }
@@ -128,7 +130,7 @@ func (w *told) Write(p []byte) (int, error) {
 // serve implements the script command "serve CONF". It starts a server and waits until it is ready.
 // The server runs until "! serve" or the end of the script, and must then shut down cleanly.
 func serve(ts *testscript.TestScript, neg bool, args []string) {
-	e := ensembleOf(ts)
+	e := stateOf(ts)
 	switch {
 	case neg && len(args) == 0 && e.stop != nil:
 		ts.Check(e.stop())
@@ -143,10 +145,10 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	if old {
 		cmd.Path = ts.Getenv("OLD")
 	}
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, patience
-	ended, stdout := make(chan error, 1), &told{texts: make(chan string, 1000)}
-	until := func(text string) error {
-		for late := time.After(patience); ; {
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, processTimeout
+	ended, stdout := make(chan error, 1), &chanWriter{texts: make(chan string, 1000)}
+	waitFor := func(text string) error {
+		for late := time.After(processTimeout); ; {
 			select {
 			case <-late:
 				return fmt.Errorf("the server does not say %q", text)
@@ -161,7 +163,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	var stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = io.MultiWriter(&e.said, stdout), io.MultiWriter(&e.said, &stderr)
+	cmd.Stdout, cmd.Stderr = io.MultiWriter(&e.output, stdout), io.MultiWriter(&e.output, &stderr)
 	ts.Check(cmd.Start())
 	go func() { ended <- cmd.Wait() }()
 	e.stop = func() error {
@@ -182,9 +184,9 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	})
 	e.reload = func() error {
-		return errors.Join(cmd.Process.Signal(syscall.SIGHUP), until("Reloaded "+conf+" and the certificates."))
+		return errors.Join(cmd.Process.Signal(syscall.SIGHUP), waitFor("Reloaded "+conf+" and the certificates."))
 	}
-	if err := until("Ready on "); err != nil {
+	if err := waitFor("Ready on "); err != nil {
 		ts.Check(errors.Join(err, e.stop()))
 	}
 }
@@ -202,19 +204,19 @@ func setMaxStore(ts *testscript.TestScript, conf string) {
 // reload implements the script command "reload", which makes the server reload its configuration
 // and certificates.
 func reload(ts *testscript.TestScript, _ bool, _ []string) {
-	if ensembleOf(ts).reload == nil {
+	if stateOf(ts).reload == nil {
 		ts.Fatalf("no server runs")
 	}
-	ts.Check(ensembleOf(ts).reload())
+	ts.Check(stateOf(ts).reload())
 }
 
 // runParties implements the script command "take STATUS SESSION MEMBER[=SESSION]...". It runs the
 // members' parties concurrently with --json and --verbose, and requires each to exit with STATUS.
 // Output is saved in MEMBER.stdout and MEMBER.stderr.
-func take(ts *testscript.TestScript, _ bool, args []string) {
+func runParties(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), processTimeout)
 	defer cancel()
 	type part struct {
 		name           string
@@ -243,7 +245,7 @@ func take(ts *testscript.TestScript, _ bool, args []string) {
 	all.Wait()
 	for _, p := range parts {
 		for name, text := range map[string]string{p.name + ".stdout": p.stdout.String(), p.name + ".stderr": p.stderr.String()} {
-			ensembleOf(ts).hear(p.cmd.Args[1:], text)
+			stateOf(ts).recordOutput(p.cmd.Args[1:], text)
 			ts.Check(os.WriteFile(ts.MkAbs(name), []byte(text), 0o600))
 		}
 		ts.Logf("%s: %s%s", p.name, p.stdout.String(), lastLine(p.stderr.String()))
@@ -263,17 +265,17 @@ func lastLine(text string) string {
 
 // addDeadline implements the script command "due SECONDS FILE". It gives the session in FILE a
 // deadline SECONDS from now, plus a margin so that the parties start in time on slow machines.
-func due(ts *testscript.TestScript, _ bool, args []string) {
+func addDeadline(ts *testscript.TestScript, _ bool, args []string) {
 	seconds, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	line := "deadline: " + time.Now().Add(time.Duration(seconds)*time.Second+2*ensembleOf(ts).pace).UTC().Format(time.RFC3339) + "\n"
+	line := "deadline: " + time.Now().Add(time.Duration(seconds)*time.Second+2*stateOf(ts).setupTime).UTC().Format(time.RFC3339) + "\n"
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(ts.ReadFile(args[1])+line), 0o600))
 }
 
 // weakenShareFile implements the script command "quicken FILE". It re-encrypts the key share in
 // FILE with a low scrypt work factor so that it opens quickly. The passphrase, read from the file
 // "passphrase", is unchanged.
-func quicken(ts *testscript.TestScript, _ bool, args []string) {
+func weakenShareFile(ts *testscript.TestScript, _ bool, args []string) {
 	passphrase, _, _ := strings.Cut(ts.ReadFile("passphrase"), "\n")
 	identity, err := age.NewScryptIdentity(passphrase)
 	ts.Check(err)
@@ -285,7 +287,7 @@ func quicken(ts *testscript.TestScript, _ bool, args []string) {
 	text, err := io.ReadAll(slow)
 	ts.Check(err)
 	_, share, _ := strings.Cut(string(text), "\nshare: ")
-	ensembleOf(ts).shares = append(ensembleOf(ts).shares, strings.TrimSpace(share))
+	stateOf(ts).shares = append(stateOf(ts).shares, strings.TrimSpace(share))
 	var file bytes.Buffer
 	armored := armor.NewWriter(&file)
 	quick, err := age.Encrypt(armored, recipient)
@@ -298,11 +300,11 @@ func quicken(ts *testscript.TestScript, _ bool, args []string) {
 // checkNoLeaks implements the script command "discreet N". It checks that the recorded output
 // contains no seeds, account IDs, initial or final scores, passphrases or key shares. There must be
 // at least N secrets to search for.
-func discreet(ts *testscript.TestScript, _ bool, args []string) {
+func checkNoLeaks(ts *testscript.TestScript, _ bool, args []string) {
 	least, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	secrets := slices.Concat(seeds(ts), numbers(ts), ensembleOf(ts).shares)
-	said := ensembleOf(ts).said.String()
+	secrets := slices.Concat(seedsAndPassphrases(ts), accountSecrets(ts), stateOf(ts).shares)
+	said := stateOf(ts).output.String()
 	if len(secrets) < least || said == "" {
 		ts.Fatalf("only %d secrets to look for, in %d bytes", len(secrets), len(said))
 	}
@@ -317,7 +319,7 @@ func discreet(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 // readGlob returns the contents of the files that match pattern, keyed by path.
-func found(ts *testscript.TestScript, pattern string) map[string]string {
+func readGlob(ts *testscript.TestScript, pattern string) map[string]string {
 	paths, err := filepath.Glob(ts.MkAbs(pattern))
 	ts.Check(err)
 	texts := make(map[string]string)
@@ -328,25 +330,25 @@ func found(ts *testscript.TestScript, pattern string) map[string]string {
 }
 
 // seedsAndPassphrases returns the identity seeds and passphrases in the script's directory.
-func seeds(ts *testscript.TestScript) (secrets []string) {
-	for _, text := range found(ts, "*/identity.yaml") {
+func seedsAndPassphrases(ts *testscript.TestScript) (secrets []string) {
+	for _, text := range readGlob(ts, "*/identity.yaml") {
 		_, seed, _ := strings.Cut(text, "seed: ")
 		secrets = append(secrets, strings.TrimSpace(seed))
 	}
-	for _, text := range found(ts, "*passphrase*") {
+	for _, text := range readGlob(ts, "*passphrase*") {
 		secrets = append(secrets, strings.TrimSpace(text))
 	}
 	return secrets
 }
 
 // accountSecrets returns the banks' account IDs and their initial and final scores.
-func numbers(ts *testscript.TestScript) (secrets []string) {
-	for _, text := range found(ts, "data/*/accounts.csv") {
+func accountSecrets(ts *testscript.TestScript) (secrets []string) {
+	for _, text := range readGlob(ts, "data/*/accounts.csv") {
 		for _, line := range strings.Fields(text)[1:] {
 			secrets = append(secrets, strings.Split(line, ",")...)
 		}
 	}
-	for path, text := range found(ts, "scores/*/*/scores.csv") {
+	for path, text := range readGlob(ts, "scores/*/*/scores.csv") {
 		scores, err := ledger.ParseScores(ledger.File{Name: path, Data: []byte(text)})
 		ts.Check(err)
 		for _, score := range scores {

@@ -41,7 +41,7 @@ const readingData = "no usable transactions"
 
 // offlinePartyArgs sets up a party whose server is down, so that it keeps waiting, and returns its
 // command line.
-func lonelyParty(t *testing.T) []string {
+func offlinePartyArgs(t *testing.T) []string {
 	s := testbed.NewSite(t).Start(false)
 	s.Server.Shutdown()
 	s.Mkdir("metrics")
@@ -80,11 +80,11 @@ func signalParty(t *testing.T, args []string, signal syscall.Signal) int {
 func TestServicesRestartAfterACrash(t *testing.T) {
 	job := configsFolder + "/kubernetes/party.yaml"
 	final := map[string][]string{job: strings.Split(submatch(t, job, `operator: In, values: \[(.*)\]`), ", ")}
-	for _, unit := range glob(t, "systemd/*.service") {
+	for _, unit := range globConfigs(t, "systemd/*.service") {
 		final[unit] = strings.Fields(submatch(t, unit, `^RestartPreventExitStatus=(.*)`))
 	}
 	submatch(t, job, `^ +shareProcessNamespace: (true)`) // as PID 1, riskprop would ignore SIGABRT
-	args := lonelyParty(t)
+	args := offlinePartyArgs(t)
 	crash, usage := signalParty(t, args, syscall.SIGABRT), clitest.Run(t, append(args, "--typo")...).Status
 	for file, statuses := range final {
 		if slices.Contains(statuses, strconv.Itoa(crash)) || !slices.Contains(statuses, strconv.Itoa(usage)) {
@@ -97,7 +97,7 @@ const heartbeatFile = "metrics/riskprop-charlie-propagate-run-running.prom"
 
 // A killed party leaves behind the heartbeat metrics that trigger the RiskpropPartyKilled alert.
 func TestKilledPartyLeavesItsHeartbeat(t *testing.T) {
-	args := lonelyParty(t)
+	args := offlinePartyArgs(t)
 	for _, want := range []string{"0", "1", "1"} {
 		signalParty(t, args, syscall.SIGKILL)
 		submatch(t, heartbeatFile, `^riskprop_heartbeat_timestamp_seconds{.*} ([1-9])`)
@@ -113,7 +113,7 @@ func TestKilledPartyLeavesItsHeartbeat(t *testing.T) {
 
 // A party that cannot load its identity still records the failure in its metrics file.
 func TestFailedStartIsReported(t *testing.T) {
-	args := lonelyParty(t)
+	args := offlinePartyArgs(t)
 	clitest.Check(t, os.WriteFile("charlie/identity.yaml", []byte(""), 0o600))
 	if got := clitest.Run(t, args...); got.Status != cli.StatusFailed {
 		t.Fatal(got)
@@ -141,7 +141,7 @@ func TestProbesWhileReadingData(t *testing.T) {
 	address := fmt.Sprint("127.0.0.1:", port)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	cli.Run(ctx, append(lonelyParty(t), "--metrics="+address), io.Discard, onWrite(func(line string) {
+	cli.Run(ctx, append(offlinePartyArgs(t), "--metrics="+address), io.Discard, onWrite(func(line string) {
 		if !strings.Contains(line, readingData) {
 			return
 		}

@@ -168,7 +168,7 @@ func TestTrialOfTheReadme(t *testing.T) {
 	}
 	for bank, folder := range map[string]string{"alice": "other place", "bob": "trial/bob",
 		"charlie": "trial/charlie"} {
-		checkJointFind(t, bank, filepath.Join(s.dir, folder))
+		checkJointDetection(t, bank, filepath.Join(s.dir, folder))
 		s.runReportCommand(folder + "/scores/trial/report.html")
 	}
 	for _, command := range []string{"status", "doctor", "check", "audit --as bob", "audit export --file bob.rplog"} {
@@ -186,7 +186,7 @@ func TestTrialOfTheReadme(t *testing.T) {
 
 // checkJointDetection checks that the joint run gave bank a case for a launderer who ranks low on
 // the bank's own data.
-func checkJointFind(t *testing.T, bank, folder string) {
+func checkJointDetection(t *testing.T, bank, folder string) {
 	t.Helper()
 	r, err := analysis.Read(filepath.Join(folder, "data", bank), filepath.Join(folder, "scores", "trial"))
 	clitest.Check(t, err)
@@ -199,7 +199,7 @@ func checkJointFind(t *testing.T, bank, folder string) {
 	t.Errorf("%s finds no launderer that it would miss alone", bank)
 }
 
-func TestCommandOfTheDemosReport(t *testing.T) {
+func TestDemoReportCommand(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	s := newTerminal(t)
@@ -238,7 +238,7 @@ func TestTrialOnACluster(t *testing.T) {
 	s.wait(alice, bob, charlie)
 	said += s.run("riskprop audit -c trial/auditor --verbose")
 	said += s.run("riskprop demo --teardown trial")
-	checkJointFind(t, "alice", filepath.Join(s.dir, "trial/alice"))
+	checkJointDetection(t, "alice", filepath.Join(s.dir, "trial/alice"))
 	if s.command("grep -r "+password+" trial").Run() == nil || strings.Contains(said, password) {
 		t.Error("the password is in the trial's folder or in the output")
 	}

@@ -103,7 +103,7 @@ type propagation struct {
 
 // propagate runs a three-iteration session. extraConfig maps banks to text appended to their
 // configuration, and onRound is called after each round that alice completes.
-func (s *site) propagate(more map[string]string, complete func(round string)) propagation {
+func (s *site) propagate(extraConfig map[string]string, onRound func(round string)) propagation {
 	s.sessions++
 	var mu sync.Mutex
 	result := propagation{cpu: make(map[string]float64), scoring: make(map[string]float64),
@@ -112,7 +112,7 @@ func (s *site) propagate(more map[string]string, complete func(round string)) pr
 		Periods: 1, Iterations: 3, Delta: "0.5", Grace: time.Hour, Line: func(bank, line string) {
 			round, ok := cluster.ParseRound([]byte(line))
 			if ok && bank == "alice" {
-				complete(round.Name)
+				onRound(round.Name)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -129,7 +129,7 @@ func (s *site) propagate(more map[string]string, complete func(round string)) pr
 	if err != nil {
 		s.tb.Fatal(err)
 	}
-	for bank, text := range more {
+	for bank, text := range extraConfig {
 		path := s.Path(session.ID, bank+".yaml")
 		before, err := os.ReadFile(path)
 		if err = cmp.Or(err, os.WriteFile(path, append(before, text...), 0o600)); err != nil {

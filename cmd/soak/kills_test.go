@@ -25,7 +25,7 @@ import (
 func TestKillsInEveryPhase(t *testing.T) {
 	long.Test(t)
 	s := startSoak(t)
-	runWith(t, s, "key", []phase{
+	runWithKills(t, s, "key", []killPoint{
 		{after: "agree", bank: "bob", also: []string{leader}},
 		{after: "sieve", bank: "alice"},
 		{after: "candidates", bank: "charlie", also: []string{follower}},
@@ -34,7 +34,7 @@ func TestKillsInEveryPhase(t *testing.T) {
 		{after: "share", bank: "charlie", also: []string{leader}},
 		{after: "product", bank: "alice", also: []string{follower}},
 	})
-	runWith(t, s, "run", []phase{
+	runWithKills(t, s, "run", []killPoint{
 		{after: "agree", bank: "alice"},
 		{after: "scores.0.0", bank: "charlie", also: []string{leader}},
 		{after: "scores.0.2", bank: "bob", also: []string{follower}},
@@ -42,17 +42,17 @@ func TestKillsInEveryPhase(t *testing.T) {
 		{after: "final", bank: "bob", also: []string{leader, follower, all}}, // during threshold decryption
 	})
 	disturbed := s.wholeLog(t)
-	refusesOtherData(t, s)
+	wantChangedDataRejected(t, s)
 	if got := s.wholeLog(t); differences(disturbed, got) != nil {
 		t.Error("the refused party has written to the log")
 	}
 	t.Logf("%d records; parties failed %d times and went on after a restart", len(disturbed), s.retries)
 
 	fresh := s.freshRandomness(t, nil)
-	s.forget(t, "key", "run")
+	s.reset(t, "key", "run")
 	s.freshRandomness(t, fresh)
-	runWith(t, s, "key", nil)
-	runWith(t, s, "run", nil)
+	runWithKills(t, s, "key", nil)
+	runWithKills(t, s, "run", nil)
 	if differ := differences(disturbed, s.wholeLog(t)); differ != nil {
 		t.Errorf("the log of undisturbed sessions differs: %v", differ)
 	}
@@ -75,12 +75,12 @@ func startSoak(t *testing.T) *soak {
 }
 
 // runWithKills runs session id, killing processes as specified by phases.
-func runWith(t *testing.T, s *soak, id string, phases []phase) {
+func runWithKills(t *testing.T, s *soak, id string, phases []killPoint) {
 	t.Helper()
 	start := time.Now()
 	defer func() { t.Logf("%s: %v", id, time.Since(start)) }()
-	p := &plan{soak: s, session: id, phases: phases}
-	if err := s.runSession(t.Context(), id, "key", p.carryOut); err != nil {
+	p := &killPlan{soak: s, session: id, phases: phases}
+	if err := s.runSession(t.Context(), id, "key", p.execute); err != nil {
 		for _, bank := range banks() {
 			text, _ := os.ReadFile(s.Path(id, bank+".log"))
 			t.Logf("%s:\n%s", bank, text[max(0, len(text)-2000):])
@@ -105,28 +105,28 @@ const (
 // killPoint specifies the bank and servers to kill once any party completes the round named by
 // after. The bank's party is restarted last. No round can end without it, so the kills happen in
 // that round or the next. At least two rounds must follow, so that the party is still running.
-type phase struct {
+type killPoint struct {
 	after, bank string
 	also        []string
 }
 
 // killPlan triggers each of a session's kill points once.
-type plan struct {
+type killPlan struct {
 	soak    *soak
 	session string
-	phases  []phase // kill points not yet triggered
+	phases  []killPoint // kill points not yet triggered
 	err     error
 }
 
-func (p *plan) carryOut(ctx context.Context) {
+func (p *killPlan) execute(ctx context.Context) {
 	for {
 		select {
 		case c := <-p.soak.completed:
-			at := slices.IndexFunc(p.phases, func(f phase) bool { return f.after == c.round })
+			at := slices.IndexFunc(p.phases, func(f killPoint) bool { return f.after == c.round })
 			if c.session == p.session && at >= 0 {
 				now := p.phases[at]
 				p.phases = slices.Delete(p.phases, at, at+1)
-				p.err = errors.Join(p.err, p.soak.strike(ctx, now))
+				p.err = errors.Join(p.err, p.soak.killAndRestart(ctx, now))
 			}
 		case <-ctx.Done():
 			return
@@ -135,13 +135,13 @@ func (p *plan) carryOut(ctx context.Context) {
 }
 
 // killAndRestart kills and restarts the party and servers specified by point.
-func (s *soak) strike(ctx context.Context, now phase) error {
+func (s *soak) killAndRestart(ctx context.Context, point killPoint) error {
 	var err error
-	party := s.current.Parties[now.bank]
+	party := s.current.Parties[point.bank]
 	if !party.Kill() {
-		err = fmt.Errorf("after %s: %s was not running", now.after, now.bank)
+		err = fmt.Errorf("after %s: %s was not running", point.after, point.bank)
 	}
-	for _, target := range now.also {
+	for _, target := range point.also {
 		servers := s.Servers
 		if target != all {
 			state, stateErr := s.state(ctx)
@@ -154,7 +154,7 @@ func (s *soak) strike(ctx context.Context, now phase) error {
 		}
 		for _, server := range servers {
 			if !server.Kill() {
-				err = errors.Join(err, fmt.Errorf("after %s: %s: not running", now.after, target))
+				err = errors.Join(err, fmt.Errorf("after %s: %s: not running", point.after, target))
 			}
 		}
 		for _, server := range servers {
@@ -167,7 +167,7 @@ func (s *soak) strike(ctx context.Context, now phase) error {
 
 // wantChangedDataRejected checks that bob's party fails if it reruns the finished session with one
 // payment amount changed.
-func refusesOtherData(t *testing.T, s *soak) {
+func wantChangedDataRejected(t *testing.T, s *soak) {
 	t.Helper()
 	path := s.Path("data", "bob", "transactions.csv")
 	text, err := os.ReadFile(path)
@@ -213,7 +213,7 @@ func (s *soak) freshRandomness(t *testing.T, records map[string][]byte) map[stri
 
 // reset deletes the sessions' folders, the parties' key generation watermarks and the servers'
 // stores, and then creates an empty log.
-func (s *soak) forget(t *testing.T, sessions ...string) {
+func (s *soak) reset(t *testing.T, sessions ...string) {
 	t.Helper()
 	for _, server := range s.Servers {
 		server.Kill()

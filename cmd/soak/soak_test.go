@@ -13,7 +13,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-func TestSameScores(t *testing.T) {
+func TestCompareScores(t *testing.T) {
 	want := []ledger.Score{{ID: "a", Final: 0.25}, {ID: "b", Final: 1}}
 	for name, c := range map[string]struct {
 		got []ledger.Score
@@ -37,7 +37,7 @@ func TestSameScores(t *testing.T) {
 }
 
 // A soak test with zero duration is rejected before its folder is created.
-func TestNoTime(t *testing.T) {
+func TestZeroDurationIsRejected(t *testing.T) {
 	o := options{Pace: time.Second, Dir: filepath.Join(t.TempDir(), "soak")}
 	err := o.run(t.Context())
 	if _, missing := os.Stat(o.Dir); err == nil || missing == nil {
@@ -46,7 +46,7 @@ func TestNoTime(t *testing.T) {
 }
 
 // TestHandleLine checks that progress is tracked from the parties' output lines.
-func TestRead(t *testing.T) {
+func TestHandleLine(t *testing.T) {
 	progress := 0
 	run := &cluster.Session{SessionConfig: cluster.SessionConfig{ID: "run"}}
 	s := &soak{current: newSession(run, func() { progress++ }), completed: make(chan completion, 1)}
@@ -89,7 +89,7 @@ func TestRetry(t *testing.T) {
 	}
 }
 
-func TestAllVerified(t *testing.T) {
+func TestCheckAudit(t *testing.T) {
 	const audit = `[{"session":"ended","holds":true}, {"session":"refuted","rounds":[{"name":"open"}]},
 		{"session":"opened","unfinished":true,"rounds":[{"name":"final"},{"name":"open"}]},
 		{"session":"truncated","unfinished":true,"rounds":[{"name":"agree"}]}]`

@@ -190,7 +190,7 @@ func TestExponentsSumToAQuarterOfPhi(t *testing.T) {
 	}
 }
 
-func TestExponentPanicsOnForeignPieces(t *testing.T) {
+func TestExponentPanicsOnInvalidPieces(t *testing.T) {
 	n, three, four := big.NewInt(77), big.NewInt(3), big.NewInt(4)
 	mustPanic(t, func() { biprime.Exponent(1, n, three, four) })
 	mustPanic(t, func() { biprime.Exponent(2, n, three, four) })

@@ -98,7 +98,7 @@ func sievedShares(r io.Reader, f *biprime.Form, threshold int) []*big.Int {
 // countPassing counts the bases g in [2, p·q) with Jacobi symbol 1, and how many of them satisfy
 // g^((p-1)(q-1)/4) ≡ ±1, the condition that Passes checks (see checkPassesAgrees). If stop is set,
 // it returns at the first base that fails.
-func pass(p, q uint64, stop bool) (passed, all int) {
+func countPassing(p, q uint64, stop bool) (passed, all int) {
 	n, e := p*q, (p-1)*(q-1)/4
 	for g := uint64(2); g < n; g++ {
 		if jacobi(g, n) != 1 {
@@ -116,7 +116,7 @@ func pass(p, q uint64, stop bool) (passed, all int) {
 
 // checkPassesAgrees verifies for a few bases that biprime.Passes agrees with the formula used by
 // countPassing.
-func agrees(t *testing.T, p, q uint64) {
+func checkPassesAgrees(t *testing.T, p, q uint64) {
 	t.Helper()
 	n := new(big.Int).SetUint64(p * q)
 	for g := uint64(2); g < min(12, p*q); g++ {
@@ -218,7 +218,7 @@ func kind(p, q uint64) string {
 // [2024/2072]). The test counts the passing bases for all p <= q <= 151 that are ≡ 3 (mod 4), prime
 // or not. This covers squares of primes, products of prime powers and products of three or more
 // primes. N is limited to 4000 unless slow tests are enabled.
-func TestErrorOfOneBaseCounted(t *testing.T) {
+func TestFalsePositiveRatePerBase(t *testing.T) {
 	counts := map[string]int{}
 	worst, where := 0.0, ""
 	for p := uint64(3); p <= 151; p += 4 {
@@ -231,8 +231,8 @@ func TestErrorOfOneBaseCounted(t *testing.T) {
 				continue
 			}
 			counts[k]++
-			agrees(t, p, q)
-			passed, all := pass(p, q, false)
+			checkPassesAgrees(t, p, q)
+			passed, all := countPassing(p, q, false)
 			switch {
 			case k == "biprime" && passed != all:
 				t.Errorf("%d·%d: a biprime fails for %d of %d bases", p, q, all-passed, all)
@@ -268,7 +268,7 @@ func TestGCDRejectsCompositesThatPassForEveryBase(t *testing.T) {
 			if kind(p, q) == "biprime" {
 				continue
 			}
-			passed, all := pass(p, q, true)
+			passed, all := countPassing(p, q, true)
 			always := passed == all
 			if want := alwaysPasses(p, q) || alwaysPasses(q, p); always != want {
 				t.Errorf("%d·%d passes for every base: %v, want %v", p, q, always, want)
@@ -303,7 +303,7 @@ func TestCompositeOfFullFormPassesForEveryBase(t *testing.T) {
 	if p%12 != 11 || q%12 != 11 || !alwaysPasses(p, q) {
 		t.Fatal("the modulus does not have the required form")
 	}
-	if passed, all := pass(p, q, true); passed != all || all < p*q/3 {
+	if passed, all := countPassing(p, q, true); passed != all || all < p*q/3 {
 		t.Errorf("passes for %d of %d bases", passed, all)
 	}
 	n := big.NewInt(p * q)

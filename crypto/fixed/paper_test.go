@@ -317,9 +317,9 @@ func TestSlotOverflowIsDetected(t *testing.T) {
 		at := rapid.IntRange(0, len(slots)-1).Draw(t, "at")
 		// Scale a random 64-bit value to the slot's headroom above a score of 1.
 		excess := new(big.Int).SetUint64(rapid.Uint64().Draw(t, "excess"))
-		room := new(big.Int).Lsh(big.NewInt(1), uint(l.SlotBits()))
-		room.Sub(room, one).Sub(room, big.NewInt(1))
-		excess.Mul(excess, room).Rsh(excess, 64).Add(excess, big.NewInt(1))
+		headroom := new(big.Int).Lsh(big.NewInt(1), uint(l.SlotBits()))
+		headroom.Sub(headroom, one).Sub(headroom, big.NewInt(1))
+		excess.Mul(excess, headroom).Rsh(excess, 64).Add(excess, big.NewInt(1))
 		slots[at] = new(big.Int).Add(one, excess)
 		_, err := l.Unpack(pack(l, slots), len(slots))
 		if slot, ok := errors.AsType[*SlotError](err); !ok || slot.Index != at {

@@ -29,7 +29,7 @@ func deal(t *testing.T, s ladder.Sharing, dealer int, secret ladder.Vector, labe
 
 // runAdder splits numbers into s.Threshold+1 additive terms, secret-shares them, and runs the
 // addition circuit for every party. It returns the finished circuits and the last term.
-func add(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random *rand.Rand) ([]ladder.Circuit, []uint64) {
+func runAdder(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random *rand.Rand) ([]ladder.Circuit, []uint64) {
 	size, last := ladder.Size(len(numbers)), slices.Clone(numbers)
 	terms := make([][][]ladder.Vector, s.Parties)
 	for party := range terms {
@@ -110,7 +110,7 @@ func TestCircuitEqualsSelect(t *testing.T) {
 	for i, s := range sharings {
 		random, bits := rand.New(rand.NewPCG(uint64(i), 1)), 28+20*(i%2)
 		numbers := drawNumbers(random, 100, bits)
-		circuits, last := add(t, s, numbers, bits, random)
+		circuits, last := runAdder(t, s, numbers, bits, random)
 		for _, budget := range []int{1, 17, 100} {
 			d := ladder.NewDescent(len(numbers), budget, bits)
 			for !d.Done() {
@@ -174,15 +174,15 @@ func TestSharesOfAMinorityAreUniform(t *testing.T) {
 func TestWrongSharesAreDetected(t *testing.T) {
 	s := ladder.Sharing{Parties: 5, Threshold: 2}
 	shares := deal(t, s, 0, s.Embed(make([]byte, 8)), "wrong")
-	for liar := range shares {
+	for malicious := range shares {
 		for at := range 8 * s.Planes() {
 			var sent [][]byte
 			for _, share := range shares {
 				sent = append(sent, share.Bytes())
 			}
-			sent[liar][at] ^= 4
+			sent[malicious][at] ^= 4
 			if _, err := s.Open(sent); !errors.Is(err, ladder.ErrInconsistent) {
-				t.Fatalf("party %d, byte %d: %v", liar, at, err)
+				t.Fatalf("party %d, byte %d: %v", malicious, at, err)
 			}
 		}
 	}
@@ -226,7 +226,7 @@ func TestSelectTakesTheLargest(t *testing.T) {
 }
 
 // Fits must accept exactly the numbers in the range implied by a chosen position's opened flags.
-func TestFitsAgreesWithTheFlags(t *testing.T) {
+func TestFitsMatchesRevealedRange(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		numbers, budget := drawNumbers(random, 200, 10+random.IntN(39)), random.IntN(220)

@@ -54,7 +54,7 @@ func TestAllocationsDoNotGrowWithTheBatch(t *testing.T) {
 }
 
 // A vector's memory overhead must be at most 25% of the size of its digits.
-func TestVectorsAreFlat(t *testing.T) {
+func TestVectorMemoryOverhead(t *testing.T) {
 	s := newSource(21)
 	const n = 2000
 	for _, c := range []struct {

@@ -41,7 +41,7 @@ func TestSmallBatchStaysOnTheCallersGoroutine(t *testing.T) {
 
 // runAllOps runs each arithmetic operation and returns the concatenated, encoded results. The
 // exponents must fit in f.bits bits.
-func everything(v *Vector, f *FixedBase, exps []*big.Int, sums Sums) []byte {
+func runAllOps(v *Vector, f *FixedBase, exps []*big.Int, sums Sums) []byte {
 	out := v.Mul(v).Append(nil)
 	inverse, err := v.Inverse()
 	if err == nil {
@@ -61,7 +61,7 @@ func everything(v *Vector, f *FixedBase, exps []*big.Int, sums Sums) []byte {
 
 func TestResultsDoNotDependOnTheNumberOfCores(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	eachPath(t, testNumberOfCores)
+	eachBackend(t, testNumberOfCores)
 }
 
 func testNumberOfCores(t *testing.T, e *engine) {
@@ -70,27 +70,27 @@ func testNumberOfCores(t *testing.T, e *engine) {
 	n := s.modulus(128)
 	r := newRing(n.Mul(n, n), e)
 	v, exps, sums := s.vector(r, 600), s.numbers(50, 128), s.sums(600, 40, 2100, 0, 10, 300)
-	want := everything(v, r.FixedBase(v.At(3), 128), exps, sums)
+	want := runAllOps(v, r.FixedBase(v.At(3), 128), exps, sums)
 	for _, cores := range []int{2, 16} {
 		runtime.GOMAXPROCS(cores)
-		if got := everything(v, r.FixedBase(v.At(3), 128), exps, sums); !bytes.Equal(got, want) {
+		if got := runAllOps(v, r.FixedBase(v.At(3), 128), exps, sums); !bytes.Equal(got, want) {
 			t.Errorf("%d cores give other results than one", cores)
 		}
 	}
 }
 
-func TestConcurrentUse(t *testing.T) { eachPath(t, testConcurrentUse) }
+func TestConcurrentUse(t *testing.T) { eachBackend(t, testConcurrentUse) }
 
 func testConcurrentUse(t *testing.T, e *engine) {
 	s := newSource(11)
 	r := newRing(s.modulus(128), e)
 	v, exps, sums := s.vector(r, 40), s.numbers(10, 128), s.sums(40, 40, 100, 3)
 	f := r.FixedBase(v.At(3), 128)
-	want := everything(v, f, exps, sums)
+	want := runAllOps(v, f, exps, sums)
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() {
-			if !bytes.Equal(everything(v, f, exps, sums), want) {
+			if !bytes.Equal(runAllOps(v, f, exps, sums), want) {
 				t.Error("concurrent use changes results")
 			}
 		})

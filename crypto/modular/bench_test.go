@@ -17,10 +17,10 @@ import (
 // that both are affected equally by other load on the machine.
 func compare(b *testing.B, slow, fast func()) {
 	b.Helper()
-	relate(b, "x_mathbig", slow, fast)
+	reportSpeedup(b, "x_mathbig", slow, fast)
 }
 
-func relate(b *testing.B, unit string, slow, fast func()) {
+func reportSpeedup(b *testing.B, unit string, slow, fast func()) {
 	b.Helper()
 	var reference time.Duration
 	for b.Loop() {
@@ -35,14 +35,14 @@ func relate(b *testing.B, unit string, slow, fast func()) {
 }
 
 // benchEachBackend runs a sub-benchmark for each backend that the machine supports.
-func eachUse(b *testing.B, run func(b *testing.B, e *engine)) {
+func benchEachBackend(b *testing.B, run func(b *testing.B, e *engine)) {
 	for _, e := range supported() {
 		b.Run(e.name, func(b *testing.B) { run(b, e) })
 	}
 }
 
 // ciphertextRing returns the ring modulo N² for a random 2048-bit N, and an invertible element.
-func (s source) ciphertexts(e *engine) (*Ring, *big.Int) {
+func (s source) ciphertextRing(e *engine) (*Ring, *big.Int) {
 	n := s.modulus(2048)
 	return newRing(new(big.Int).Mul(n, n), e), s.unit(n)
 }
@@ -52,7 +52,7 @@ func (s source) ciphertexts(e *engine) (*Ring, *big.Int) {
 func BenchmarkExpBatch(b *testing.B) {
 	for _, bits := range []int{2048, 3072, 4096, 6144} {
 		b.Run(fmt.Sprintf("bits=%d", bits), func(b *testing.B) {
-			eachUse(b, func(b *testing.B, e *engine) {
+			benchEachBackend(b, func(b *testing.B, e *engine) {
 				s := newSource(1)
 				var mods []*big.Int
 				for range 8 {
@@ -74,7 +74,7 @@ func BenchmarkExpBatch(b *testing.B) {
 func BenchmarkPowersOfFour(b *testing.B) {
 	for _, bits := range []int{2048, 3072} {
 		b.Run(fmt.Sprintf("bits=%d", bits), func(b *testing.B) {
-			eachUse(b, func(b *testing.B, e *engine) {
+			benchEachBackend(b, func(b *testing.B, e *engine) {
 				s := newSource(1)
 				var mods []*big.Int
 				for range 8 {
@@ -82,7 +82,7 @@ func BenchmarkPowersOfFour(b *testing.B) {
 				}
 				others, exps := s.numbers(8, bits-1), s.numbers(8, bits/2)
 				fours := slices.Repeat([]*big.Int{big.NewInt(4)}, 8)
-				relate(b, "x_other", func() { expBatch(e, others, exps, mods) }, func() { expBatch(e, fours, exps, mods) })
+				reportSpeedup(b, "x_other", func() { expBatch(e, others, exps, mods) }, func() { expBatch(e, fours, exps, mods) })
 			})
 		})
 	}
@@ -92,7 +92,7 @@ func BenchmarkPowersOfFour(b *testing.B) {
 func BenchmarkExpSecret(b *testing.B) {
 	for _, bits := range []int{2048, 3072, 4096, 6144} {
 		b.Run(fmt.Sprintf("bits=%d", bits), func(b *testing.B) {
-			eachUse(b, func(b *testing.B, e *engine) {
+			benchEachBackend(b, func(b *testing.B, e *engine) {
 				s := newSource(1)
 				v, x := s.vector(newRing(s.modulus(bits), e), 8), s.number(bits/2)
 				xs := v.Ints()
@@ -108,7 +108,7 @@ func BenchmarkExpSecret(b *testing.B) {
 
 // BenchmarkMul compares Vector.Mul with math/big's Mul followed by Mod.
 func BenchmarkMul(b *testing.B) {
-	eachUse(b, func(b *testing.B, e *engine) {
+	benchEachBackend(b, func(b *testing.B, e *engine) {
 		s := newSource(8)
 		v := s.vector(newRing(s.modulus(4096), e), 256)
 		xs := v.Ints()
@@ -123,9 +123,9 @@ func BenchmarkMul(b *testing.B) {
 func BenchmarkFixedBase(b *testing.B) {
 	for _, n := range []int{1, 4, 16, 256} {
 		b.Run(fmt.Sprintf("exponents=%d", n), func(b *testing.B) {
-			eachUse(b, func(b *testing.B, e *engine) {
+			benchEachBackend(b, func(b *testing.B, e *engine) {
 				s := newSource(2)
-				r, base := s.ciphertexts(e)
+				r, base := s.ciphertextRing(e)
 				f, exps := r.FixedBase(base, 1024), s.numbers(n, 1024)
 				compare(b, func() {
 					for _, e := range exps {
@@ -138,9 +138,9 @@ func BenchmarkFixedBase(b *testing.B) {
 }
 
 func BenchmarkFixedBaseTable(b *testing.B) {
-	eachUse(b, func(b *testing.B, e *engine) {
+	benchEachBackend(b, func(b *testing.B, e *engine) {
 		s := newSource(3)
-		r, base := s.ciphertexts(e)
+		r, base := s.ciphertextRing(e)
 		for b.Loop() {
 			r.FixedBase(base, 1024)
 		}
@@ -153,9 +153,9 @@ func BenchmarkMultiExp(b *testing.B) {
 		rows, terms int
 	}{{"terms=1", 16, 1}, {"terms=18", 16, 18}, {"terms=100", 8, 100}, {"terms=2000", 1, 2000}} {
 		b.Run(c.name, func(b *testing.B) {
-			eachUse(b, func(b *testing.B, e *engine) {
+			benchEachBackend(b, func(b *testing.B, e *engine) {
 				s := newSource(4)
-				r, _ := s.ciphertexts(e)
+				r, _ := s.ciphertextRing(e)
 				v := s.vector(r, 100)
 				sums := s.sums(v.Len(), 40, slices.Repeat([]int{c.terms}, c.rows)...)
 				xs := v.Ints()
@@ -171,7 +171,7 @@ func BenchmarkHorner(b *testing.B) {
 		shift int
 	}{{"shift=100", 100}, {"shift=400", 400}} {
 		b.Run(c.name, func(b *testing.B) {
-			eachUse(b, func(b *testing.B, e *engine) {
+			benchEachBackend(b, func(b *testing.B, e *engine) {
 				s := newSource(5)
 				v := s.vector(newRing(s.modulus(4096), e), 16)
 				xs := v.Ints()
@@ -191,7 +191,7 @@ func BenchmarkHorner(b *testing.B) {
 }
 
 func BenchmarkInverse(b *testing.B) {
-	eachUse(b, func(b *testing.B, e *engine) {
+	benchEachBackend(b, func(b *testing.B, e *engine) {
 		s := newSource(6)
 		// 2^4253 - 1 is prime, so every nonzero residue has an inverse.
 		m := new(big.Int).Lsh(big.NewInt(1), 4253)
@@ -211,12 +211,12 @@ func BenchmarkInverse(b *testing.B) {
 // BenchmarkConversion compares the cost of converting a vector to and from Montgomery form with
 // that of one element-wise multiplication.
 func BenchmarkConversion(b *testing.B) {
-	eachUse(b, func(b *testing.B, e *engine) {
+	benchEachBackend(b, func(b *testing.B, e *engine) {
 		s := newSource(9)
-		r, _ := s.ciphertexts(e)
+		r, _ := s.ciphertextRing(e)
 		v := s.vector(r, 256)
 		blob := v.Append(nil)
-		relate(b, "x_product", func() { v.Mul(v) }, func() {
+		reportSpeedup(b, "x_product", func() { v.Mul(v) }, func() {
 			w, err := v.ring.Decode(blob)
 			if err != nil {
 				b.Fatal(err)
@@ -228,11 +228,11 @@ func BenchmarkConversion(b *testing.B) {
 
 // BenchmarkCores measures the speedup of ExpSecret on two cores over one.
 func BenchmarkCores(b *testing.B) {
-	eachUse(b, func(b *testing.B, e *engine) {
+	benchEachBackend(b, func(b *testing.B, e *engine) {
 		s := newSource(10)
 		v, x := s.vector(newRing(s.modulus(2048), e), 32), s.number(512)
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
-		relate(b, "x_onecore", func() {
+		reportSpeedup(b, "x_onecore", func() {
 			runtime.GOMAXPROCS(1)
 			v.ExpSecret(x, 512)
 			runtime.GOMAXPROCS(2)
@@ -243,7 +243,7 @@ func BenchmarkCores(b *testing.B) {
 // BenchmarkCoprime measures trial division of candidate moduli, as in key generation, by the primes
 // from 317 to 2^17.
 func BenchmarkCoprime(b *testing.B) {
-	eachUse(b, func(b *testing.B, e *engine) {
+	benchEachBackend(b, func(b *testing.B, e *engine) {
 		s, d := newSource(1), newDivisors(e, oddPrimes(317, 1<<17))
 		var ns []*big.Int
 		for len(ns) < 384 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestBufferCollects(t *testing.T) {
+func TestBufferAppend(t *testing.T) {
 	s := newSource(20)
 	r := s.ring(256)
 	v := s.vector(r, 10)
@@ -27,7 +27,7 @@ func TestBufferCollects(t *testing.T) {
 	}
 }
 
-func TestBufferTakesPiecesInAnyOrder(t *testing.T) {
+func TestBufferPutInAnyOrder(t *testing.T) {
 	s := newSource(21)
 	r := s.ring(256)
 	v := s.vector(r, 10)

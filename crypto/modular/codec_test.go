@@ -11,7 +11,7 @@ import (
 )
 
 // refCodecDecode is a math/big reference implementation of Codec.Decode for the modulus root².
-func meaning(blob []byte, root *big.Int, radix int) (xs []*big.Int) {
+func refCodecDecode(blob []byte, root *big.Int, radix int) (xs []*big.Int) {
 	m, size := new(big.Int).Mul(root, root), root.BitLen()/8+1
 	inverse := new(big.Int).Exp(big.NewInt(2), big.NewInt(int64(-radix)), m)
 	for pair := range slices.Chunk(blob, 2*size) {
@@ -24,7 +24,7 @@ func meaning(blob []byte, root *big.Int, radix int) (xs []*big.Int) {
 
 // Residues encoded by one backend must decode and multiply correctly on every other, using either
 // backend's Montgomery radix.
-func TestCodecAcrossPaths(t *testing.T) {
+func TestCodecAcrossBackends(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(40)
 	for _, bits := range []int{2, 7, 8, 52, 60, 61, 64, 516, 517, 2048, 4096} {
@@ -37,18 +37,18 @@ func TestCodecAcrossPaths(t *testing.T) {
 			rings = append(rings, newRing(m, e))
 		}
 		for _, from := range rings {
-			v := from.Vector(s.corners(m, 5))
+			v := from.Vector(s.edgeResidues(m, 5))
 			v = v.Mul(v)
 			for _, to := range rings {
 				for _, radix := range []int{from.Radix(), to.Radix(), 0} {
 					blob := from.Codec(radix).Append([]byte{1}, v)[1:]
-					wantInts(t, "Append", v, meaning(blob, root, radix))
+					wantInts(t, "Append", v, refCodecDecode(blob, root, radix))
 					blob = append(blob, extreme...)
 					got, err := to.Codec(radix).Decode(blob)
 					if err != nil {
 						t.Fatal(err)
 					}
-					want := to.Vector(meaning(blob, root, radix))
+					want := to.Vector(refCodecDecode(blob, root, radix))
 					wantInts(t, "Decode", got, want.Ints())
 					wantInts(t, "product", got.Mul(got), want.Mul(want).Ints())
 				}
@@ -57,7 +57,7 @@ func TestCodecAcrossPaths(t *testing.T) {
 	}
 }
 
-func TestCodecRefuses(t *testing.T) {
+func TestCodecRejectsInvalidInput(t *testing.T) {
 	r := NewRing(big.NewInt(15 * 15))
 	c := r.Codec(r.Radix())
 	if _, err := c.Decode([]byte{1, 2, 3}); !errors.Is(err, ErrLength) {

@@ -18,7 +18,7 @@ func oddPrimes(from, to int) (list []int) {
 	return list
 }
 
-func TestCoprimeIsTrialDivision(t *testing.T) { eachPath(t, testCoprime) }
+func TestCoprimeIsTrialDivision(t *testing.T) { eachBackend(t, testCoprime) }
 
 func testCoprime(t *testing.T, e *engine) {
 	lists := map[string][]int{
@@ -54,7 +54,7 @@ func testCoprime(t *testing.T, e *engine) {
 // Coprime must detect each listed prime when no other divides the input, including the last prime
 // of the list and of each group that shares a modulus. The inputs are about 4096 bits long, to
 // produce large sums in reduce.
-func TestEveryDivisorIsFound(t *testing.T) { eachPath(t, testEveryDivisor) }
+func TestEveryDivisorIsFound(t *testing.T) { eachBackend(t, testEveryDivisor) }
 
 func testEveryDivisor(t *testing.T, e *engine) {
 	primes := append(oddPrimes(3, 700), oddPrimes(1<<18, 1<<18+700)...)

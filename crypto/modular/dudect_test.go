@@ -39,7 +39,7 @@ func (w *welch) t() float64 {
 // deliberately: if its |t| is small, the measurements are too noisy to be conclusive.
 func BenchmarkConstantTime(b *testing.B) {
 	const bits = 256
-	fixed := oddAbove(1, bits-1) // only the first and last bit are set
+	fixed := shiftedPlusOne(1, bits-1) // only the first and last bit are set
 	for name, start := range map[string]func(e *engine) func(x *big.Int){
 		"ExpSecret": func(e *engine) func(x *big.Int) {
 			s := newSource(30)
@@ -59,7 +59,7 @@ func BenchmarkConstantTime(b *testing.B) {
 		},
 	} {
 		b.Run(name, func(b *testing.B) {
-			eachUse(b, func(b *testing.B, e *engine) { reportWelch(b, bits, fixed, start(e)) })
+			benchEachBackend(b, func(b *testing.B, e *engine) { reportWelch(b, bits, fixed, start(e)) })
 		})
 	}
 	b.Run("control", func(b *testing.B) {
@@ -67,7 +67,7 @@ func BenchmarkConstantTime(b *testing.B) {
 		m, base := s.modulus(1024), s.number(1023)
 		// math/big uses fixed windows, so its timing reveals little except the exponent's length.
 		// Shorten the fixed exponent by one word to cause a measurable leak.
-		reportWelch(b, bits, oddAbove(1, bits-65), func(x *big.Int) { refExp(base, x, m) })
+		reportWelch(b, bits, shiftedPlusOne(1, bits-65), func(x *big.Int) { refExp(base, x, m) })
 	})
 }
 

@@ -30,9 +30,9 @@ func TestExpIsElementWise(t *testing.T) {
 	})
 }
 
-func TestExpWithTheSystemsSizes(t *testing.T) {
+func TestExpAtProductionSizes(t *testing.T) {
 	long.NoRace(t)
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(3)
 		for _, bits := range []int{2048, 4096} {
 			v := s.vector(newRing(s.modulus(bits), e), 2)
@@ -46,7 +46,7 @@ func TestExpWithTheSystemsSizes(t *testing.T) {
 	})
 }
 
-func TestHornerPacksRuns(t *testing.T) {
+func TestHornerMatchesReference(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := moduli(512).Draw(rt, "m")
 		xs := residues(m, 30).Draw(rt, "xs")
@@ -58,9 +58,9 @@ func TestHornerPacksRuns(t *testing.T) {
 	})
 }
 
-func TestHornerAtTheSystemsSizes(t *testing.T) {
+func TestHornerAtProductionSizes(t *testing.T) {
 	long.NoRace(t)
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(4)
 		for _, c := range []struct{ bits, shift int }{{1024, 63}, {1024, 64}, {4096, 255}, {4096, 256}, {6144, 200}} {
 			v := s.vector(newRing(s.modulus(c.bits), e), 3)

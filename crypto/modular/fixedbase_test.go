@@ -11,7 +11,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-func TestFixedBaseFollowsItsDefinition(t *testing.T) {
+func TestFixedBaseMatchesReference(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := moduli(256).Draw(rt, "m")
 		base := numbers(m.BitLen()+3).Draw(rt, "base")
@@ -29,7 +29,7 @@ func TestFixedBaseFollowsItsDefinition(t *testing.T) {
 
 // Single-bit and all-ones exponents exercise every column of the comb's bit matrix, even when its
 // last row is incomplete.
-func TestFixedBaseReadsEveryBit(t *testing.T) { eachPath(t, testFixedBaseReadsEveryBit) }
+func TestFixedBaseReadsEveryBit(t *testing.T) { eachBackend(t, testFixedBaseReadsEveryBit) }
 
 // A lower limit on the table size forces more comb columns into each block. No table fits the
 // lowest limit, so newComb falls back to a single block.
@@ -66,14 +66,14 @@ func testFixedBaseReadsEveryBit(t *testing.T, e *engine) {
 // The batch size affects the layout of looked-up table entries: one lookup fills several packs, and
 // a small batch uses the spare ones for upcoming columns. Every layout must match the portable
 // backend's results.
-func TestFixedBaseEqualsThePortablePathForEveryBatch(t *testing.T) {
+func TestFixedBaseMatchesPortableAtEveryBatchSize(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // on one core, Exp processes about half the batch per pass
 	s := newSource(10)
 	n := s.modulus(128)
 	base, m := new(big.Int).Sub(n, big.NewInt(2)), new(big.Int).Mul(n, n)
 	exps := s.numbers(2*maxCombPacks*maxLanes+1, 200)
 	want := newRing(m, scalarEngine("portable", scalar.Portable())).FixedBase(base, 200).Exp(exps).Ints()
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		for _, size := range []int{1 << 16, 1 << 17} {
 			small := *e
 			small.tableSize = size
@@ -88,7 +88,7 @@ func TestFixedBaseEqualsThePortablePathForEveryBatch(t *testing.T) {
 
 // FixedBase tables with different exponent lengths must be able to share one ring's scratch memory.
 func TestFixedBasesShareARing(t *testing.T) {
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(9)
 		r, base := newRing(s.modulus(192), e), s.number(192)
 		for _, bits := range []int{3, 200, 64} {
@@ -99,9 +99,9 @@ func TestFixedBasesShareARing(t *testing.T) {
 	})
 }
 
-func TestFixedBaseAtTheSystemsSize(t *testing.T) {
+func TestFixedBaseAtProductionSize(t *testing.T) {
 	long.NoRace(t)
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(8)
 		n := s.modulus(2048)
 		r, base := newRing(n.Mul(n, n), e), s.number(4096)

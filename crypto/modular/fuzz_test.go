@@ -47,11 +47,11 @@ func repeated(b byte, n int) []byte { return bytes.Repeat([]byte{b}, n) }
 
 // addVectorSeeds adds fuzz seeds of the form (modulus, elements, x), where x alternates between
 // first and second.
-func addVectors[T any](f *testing.F, one, two T) {
-	f.Add([]byte{3}, []byte{1, 2}, one)
-	f.Add(repeated(0xff, 8), repeated(0xfe, 8*9), two)
-	f.Add(repeated(0xff, 65), repeated(0x5a, 65*3), one)
-	f.Add(append([]byte{0x80}, repeated(0, 129)...), repeated(0x7f, 130*8), two)
+func addVectorSeeds[T any](f *testing.F, first, second T) {
+	f.Add([]byte{3}, []byte{1, 2}, first)
+	f.Add(repeated(0xff, 8), repeated(0xfe, 8*9), second)
+	f.Add(repeated(0xff, 65), repeated(0x5a, 65*3), first)
+	f.Add(append([]byte{0x80}, repeated(0, 129)...), repeated(0x7f, 130*8), second)
 }
 
 func FuzzDecode(f *testing.F) {
@@ -98,7 +98,7 @@ func sameError(a, b error) bool {
 }
 
 func FuzzExp(f *testing.F) {
-	addVectors(f, []byte{5}, repeated(0xff, 9))
+	addVectorSeeds(f, []byte{5}, repeated(0xff, 9))
 	f.Fuzz(func(t *testing.T, modulus, elements, exponent []byte) {
 		e := new(big.Int).SetBytes(exponent[:min(len(exponent), 20)])
 		fuzzVectors(modulus, elements, func(v *Vector) {
@@ -132,7 +132,7 @@ func FuzzExpBatch(f *testing.F) {
 }
 
 func FuzzFixedBase(f *testing.F) {
-	addVectors(f, []byte{5, 0, 1}, repeated(0xff, 90))
+	addVectorSeeds(f, []byte{5, 0, 1}, repeated(0xff, 90))
 	f.Fuzz(func(t *testing.T, modulus, base, exps []byte) {
 		m, x := fuzzModulus(modulus), new(big.Int).SetBytes(base[:min(len(base), 200)])
 		es := fuzzNumbers(exps, 1+len(exps)%12, 10)
@@ -148,7 +148,7 @@ func FuzzFixedBase(f *testing.F) {
 }
 
 func FuzzHorner(f *testing.F) {
-	addVectors(f, uint16(3<<8|5), uint16(1<<8|100))
+	addVectorSeeds(f, uint16(3<<8|5), uint16(1<<8|100))
 	f.Fuzz(func(t *testing.T, modulus, elements []byte, shape uint16) {
 		group, shift := 1+int(shape>>8)%20, int(shape%130)
 		fuzzVectors(modulus, elements, func(v *Vector) {
@@ -159,7 +159,7 @@ func FuzzHorner(f *testing.F) {
 
 // FuzzProduct checks Mul, Product, Inverse and NonUnit against math/big.
 func FuzzProduct(f *testing.F) {
-	addVectors(f, 1, 3)
+	addVectorSeeds(f, 1, 3)
 	f.Fuzz(func(t *testing.T, modulus, elements []byte, power int) {
 		m := fuzzModulus(modulus)
 		m.Exp(m, big.NewInt(int64(1+power&3)), nil) // powers of a small modulus have many non-invertible residues

@@ -75,7 +75,7 @@ func BenchmarkGMP(b *testing.B) {
 			b.Run(e.name+"/"+op.name, func(b *testing.B) {
 				defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 				var got *Vector
-				relate(b, "x_gmp", op.theirs, func() { got = op.ours() })
+				reportSpeedup(b, "x_gmp", op.theirs, func() { got = op.ours() })
 				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*op.count), "ns/op")
 				if got != nil && got.At(0).Cmp(z.Big()) != 0 {
 					b.Errorf("got %x, and GMP %x", got.At(0), z.Big())

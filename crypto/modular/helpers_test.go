@@ -34,7 +34,7 @@ func engineOf(r *Ring) *engine {
 
 // eachBackend runs test as a subtest for each backend. Only amd64 can use ifma in production, so
 // other architectures skip it unless slow tests are enabled.
-func eachPath(t *testing.T, test func(t *testing.T, e *engine)) {
+func eachBackend(t *testing.T, test func(t *testing.T, e *engine)) {
 	t.Helper()
 	for _, e := range engines() {
 		t.Run(e.name, func(t *testing.T) {
@@ -54,7 +54,7 @@ func drawRing(t *rapid.T, m *big.Int) *Ring {
 func drawEngine(t *rapid.T) *engine { return rapid.SampledFrom(engines()).Draw(t, "path") }
 
 // shiftedPlusOne returns x·2^bits + 1.
-func oddAbove(x int64, bits uint) *big.Int {
+func shiftedPlusOne(x int64, bits uint) *big.Int {
 	m := new(big.Int).Lsh(big.NewInt(x), bits)
 	return m.SetBit(m, 0, 1)
 }

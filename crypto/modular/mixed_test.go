@@ -21,7 +21,7 @@ func broadcast(t *rapid.T, g *rapid.Generator[*big.Int], n int, label string) (l
 	return list, list
 }
 
-func TestExpBatchFollowsItsDefinition(t *testing.T) {
+func TestExpBatchMatchesReference(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		bases := rapid.SliceOfN(numbers(300), 0, 12).Draw(rt, "bases")
 		for i := range bases {
@@ -44,7 +44,7 @@ func TestExpBatchFollowsItsDefinition(t *testing.T) {
 
 // A batch may mix short and long moduli in any order.
 func TestExpBatchMixesSizes(t *testing.T) {
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(9)
 		var bases, exps, mods, want []*big.Int
 		for i, bits := range []int{
@@ -64,11 +64,11 @@ func TestExpBatchMixesSizes(t *testing.T) {
 // sizes, and the exponents range from 0 to longer than the modulus.
 func TestPowersOfFour(t *testing.T) {
 	long.Test(t)
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(10)
 		four := big.NewInt(4)
 		for _, bits := range boundaries() {
-			mods := s.extreme(bits)
+			mods := s.edgeModuli(bits)
 			for _, length := range []int{0, 1, 5, 6, 64, 131} {
 				ones := new(big.Int).Lsh(big.NewInt(1), uint(length))
 				exps := []*big.Int{ones.Sub(ones, big.NewInt(1)), s.number(length), big.NewInt(0)}
@@ -139,7 +139,7 @@ func TestMisuseOfMixedBatchesPanics(t *testing.T) {
 		"too few moduli":     func() { ExpBatch(n(1, 2, 3), n(1), n(5, 7)) },
 		"even modulus":       func() { ExpBatch(n(1, 2), n(1), n(5, 8)) },
 		"modulus 1":          func() { ExpBatch(n(1), n(1), n(1)) },
-		"modulus too long":   func() { ExpBatch(n(1), n(1), []*big.Int{oddAbove(1, MaxBits)}) },
+		"modulus too long":   func() { ExpBatch(n(1), n(1), []*big.Int{shiftedPlusOne(1, MaxBits)}) },
 		"negative exponent":  func() { ExpBatch(n(1, 2), n(1, -1), n(5)) },
 		"Jacobi even":        func() { JacobiBatch(n(1), n(4)) },
 		"Jacobi negative":    func() { JacobiBatch(n(1), n(-5)) },

@@ -27,7 +27,7 @@ func drawSums(t *rapid.T, n int) Sums {
 	return s
 }
 
-func TestMultiExpFollowsItsDefinition(t *testing.T) {
+func TestMultiExpMatchesReference(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := moduli(512).Draw(rt, "m")
 		xs := residues(m, 6).Draw(rt, "xs")
@@ -38,10 +38,10 @@ func TestMultiExpFollowsItsDefinition(t *testing.T) {
 	})
 }
 
-func TestMultiExpOfExtremes(t *testing.T) { eachPath(t, testMultiExpOfExtremes) }
+func TestMultiExpOfExtremes(t *testing.T) { eachBackend(t, testMultiExpOfExtremes) }
 
 func testMultiExpOfExtremes(t *testing.T, e *engine) {
-	r := newRing(oddAbove(100, 64), e)
+	r := newRing(shiftedPlusOne(100, 64), e)
 	v := r.Vector([]*big.Int{new(big.Int), big.NewInt(1), big.NewInt(100), big.NewInt(2)})
 	s := Sums{
 		Offsets: []int{0, 0, 1, 2, 4, 6, 8, 8},
@@ -56,7 +56,7 @@ func testMultiExpOfExtremes(t *testing.T, e *engine) {
 
 // MultiExp must handle a mix of empty rows, short rows, and rows long enough to be split across
 // goroutines.
-func TestMultiExpOfLongRows(t *testing.T) { eachPath(t, testMultiExpOfLongRows) }
+func TestMultiExpOfLongRows(t *testing.T) { eachBackend(t, testMultiExpOfLongRows) }
 
 func testMultiExpOfLongRows(t *testing.T, e *engine) {
 	s := newSource(5)
@@ -66,9 +66,9 @@ func testMultiExpOfLongRows(t *testing.T, e *engine) {
 	wantInts(t, "MultiExp", got, refMultiExp(v.Ints(), sums, v.ring.m))
 }
 
-func TestMultiExpAtTheSystemsSize(t *testing.T) {
+func TestMultiExpAtProductionSize(t *testing.T) {
 	long.NoRace(t)
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(6)
 		v := s.vector(newRing(s.modulus(4096), e), 12)
 		sums := s.sums(v.Len(), 40, 10, 3)
@@ -80,7 +80,7 @@ func TestMultiExpAtTheSystemsSize(t *testing.T) {
 // multiples of each other. These cases cover every branch of the algorithm.
 func TestChainsOfRelatedWeights(t *testing.T) {
 	weights := []uint64{1, 2, 3, 4, 7, 1 << 31, 1<<31 + 1, 3 << 31, 3<<31 - 1, math.MaxUint64 / 3, math.MaxUint64}
-	eachPath(t, func(t *testing.T, plain *engine) {
+	eachBackend(t, func(t *testing.T, plain *engine) {
 		s := newSource(22)
 		e, log := traced(plain)
 		v := s.vector(newRing(s.modulus(128), e), 3)

@@ -9,24 +9,24 @@ import (
 
 // A ring modulo N² stores each residue as a pair of numbers modulo N. Every backend must match
 // math/big for many sizes of N, with boundary values in either half of the pair.
-func TestSquares(t *testing.T) {
+func TestSquareModuli(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(30)
 	for i, bits := range []int{
 		2, 3, 4, 31, 32, 33, 50, 51, 60, 61, 64, 65, 128, 516, 517, 518, 519, 520, 521, 1024, 2048, 2290, 2291, 3072, 4096,
 	} {
-		for _, root := range s.someExtreme(bits, i) {
+		for _, root := range s.sampleEdgeModuli(bits, i) {
 			m := new(big.Int).Mul(root, root)
 			last := new(big.Int).Sub(root, big.NewInt(1))
-			xs := append(s.corners(m, 7), root, last, new(big.Int).Mul(last, root), new(big.Int).Add(root, big.NewInt(1)))
+			xs := append(s.edgeResidues(m, 7), root, last, new(big.Int).Mul(last, root), new(big.Int).Add(root, big.NewInt(1)))
 			for _, e := range engines() {
 				if r := newRing(m, e); !r.context.e.pairs {
 					t.Fatalf("%s: residues modulo %v are not pairs", e.name, m)
 				}
 			}
-			agree(t, m, xs, little())
+			checkBackends(t, m, xs, quickComputation())
 			if bits <= 130 {
-				agree(t, m, xs, all(s.numbers(3, 40), s.sums(len(xs), 6, 3, 0, 1, 40)))
+				checkBackends(t, m, xs, fullComputation(s.numbers(3, 40), s.sums(len(xs), 6, 3, 0, 1, 40)))
 			}
 		}
 	}
@@ -34,11 +34,11 @@ func TestSquares(t *testing.T) {
 
 // Residues modulo N² are stored as pairs. Both halves of a product must stay below 2N, even for the
 // largest operands. Violating this bound would cause errors too rarely for random tests to detect.
-func TestPartsOfPairs(t *testing.T) {
+func TestPairHalvesStayBounded(t *testing.T) {
 	s := newSource(31)
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		for _, bits := range []int{2, 3, 50, 51, 59, 60, 61, 62, 63, 64, 514, 515, 516, 517, 518, 2048, 2290, 2291, 4096} {
-			for _, root := range s.extreme(bits) {
+			for _, root := range s.edgeModuli(bits) {
 				w := newRing(new(big.Int).Mul(root, root), e).context.worker(2)
 				x, z := w.take(1), w.take(1)
 				limit := new(big.Int).Lsh(root, 1)

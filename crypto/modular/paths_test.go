@@ -29,13 +29,13 @@ func boundaries() []int {
 
 // edgeModuli returns three moduli of the given bit length: a random one, one with all bits set, and
 // one with only the first and last bit set.
-func (s source) extreme(bits int) []*big.Int {
+func (s source) edgeModuli(bits int) []*big.Int {
 	ones := new(big.Int).Lsh(big.NewInt(1), uint(bits))
-	return []*big.Int{s.modulus(bits), ones.Sub(ones, big.NewInt(1)), oddAbove(1, uint(bits-1))}
+	return []*big.Int{s.modulus(bits), ones.Sub(ones, big.NewInt(1)), shiftedPlusOne(1, uint(bits-1))}
 }
 
 // edgeResidues returns n residues modulo m: edge cases first, then random values.
-func (s source) corners(m *big.Int, n int) []*big.Int {
+func (s source) edgeResidues(m *big.Int, n int) []*big.Int {
 	xs := []*big.Int{new(big.Int).Sub(m, big.NewInt(1)), big.NewInt(1), new(big.Int).Rsh(m, 1), big.NewInt(2)}
 	for len(xs) < n {
 		xs = append(xs, s.number(m.BitLen()-1))
@@ -51,8 +51,8 @@ type computation struct {
 
 // sampleEdgeModuli is like edgeModuli, but above 130 bits it returns only the modulus at index
 // turn%3, unless slow tests are enabled.
-func (s source) someExtreme(bits, turn int) []*big.Int {
-	moduli := s.extreme(bits)
+func (s source) sampleEdgeModuli(bits, turn int) []*big.Int {
+	moduli := s.edgeModuli(bits)
 	if long.Enabled() || bits <= 130 {
 		return moduli
 	}
@@ -60,7 +60,7 @@ func (s source) someExtreme(bits, turn int) []*big.Int {
 }
 
 // checkBackends runs c on every backend and checks that the results match math/big byte for byte.
-func agree(t *testing.T, m *big.Int, xs []*big.Int, c computation) {
+func checkBackends(t *testing.T, m *big.Int, xs []*big.Int, c computation) {
 	t.Helper()
 	want := c.want(refMap(xs, func(x *big.Int) *big.Int { return new(big.Int).Mod(x, m) }), m)
 	for _, e := range engines() {
@@ -71,20 +71,20 @@ func agree(t *testing.T, m *big.Int, xs []*big.Int, c computation) {
 }
 
 // fullComputation returns a computation that uses every arithmetic operation.
-func all(exps []*big.Int, sums Sums) computation {
+func fullComputation(exps []*big.Int, sums Sums) computation {
 	bits := 6
 	for _, e := range exps {
 		bits = max(bits, e.BitLen())
 	}
 	return computation{
-		func(v *Vector) []byte { return everything(v, v.ring.FixedBase(v.At(0), bits), exps, sums) },
-		func(xs []*big.Int, m *big.Int) []byte { return refEverything(xs, exps, bits, sums, m) },
+		func(v *Vector) []byte { return runAllOps(v, v.ring.FixedBase(v.At(0), bits), exps, sums) },
+		func(xs []*big.Int, m *big.Int) []byte { return refAllOps(xs, exps, bits, sums, m) },
 	}
 }
 
 // quickComputation returns a cheap computation that exercises the multiplication, squaring and
 // selection kernels.
-func little() computation {
+func quickComputation() computation {
 	return computation{
 		func(v *Vector) []byte { return v.ExpSecret(big.NewInt(6), 3).Mul(v).Append(v.Append(nil)) },
 		func(xs []*big.Int, m *big.Int) []byte {
@@ -94,35 +94,35 @@ func little() computation {
 	}
 }
 
-func TestPathsAgreeAtEveryBoundary(t *testing.T) {
+func TestBackendsAgreeAtBoundarySizes(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(12)
 	for i, bits := range boundaries() {
-		for _, m := range s.someExtreme(bits, i) {
-			xs := s.corners(m, 2+bits%7)
+		for _, m := range s.sampleEdgeModuli(bits, i) {
+			xs := s.edgeResidues(m, 2+bits%7)
 			if bits > 1100 {
-				agree(t, m, xs, little())
+				checkBackends(t, m, xs, quickComputation())
 				continue
 			}
 			exps := append(s.numbers(1, 6), big.NewInt(5), new(big.Int))
-			agree(t, m, xs, all(exps, s.sums(len(xs), 6, 3, 0, 1)))
+			checkBackends(t, m, xs, fullComputation(exps, s.sums(len(xs), 6, 3, 0, 1)))
 		}
 	}
 }
 
-func TestPathsAgreeForEveryFillingOfTheLanes(t *testing.T) {
+func TestBackendsAgreeWithPartlyFilledLanes(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(13)
 	for _, n := range []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 40} {
-		m := s.extreme(130)[n%3]
+		m := s.edgeModuli(130)[n%3]
 		lengths := slices.Repeat([]int{n, 2, 0}, n)
-		agree(t, m, s.corners(m, n), all(s.numbers(max(2, n), 128), s.sums(n, 64, lengths[:2*n]...)))
+		checkBackends(t, m, s.edgeResidues(m, n), fullComputation(s.numbers(max(2, n), 128), s.sums(n, 64, lengths[:2*n]...)))
 	}
 }
 
 // Residues that share a factor with the modulus, such as 0, have no inverse, but all other
 // operations must work on them.
-func TestPathsAgreeOnNonUnits(t *testing.T) {
+func TestBackendsAgreeOnNonUnits(t *testing.T) {
 	long.NoRace(t)
 	s := newSource(14)
 	m := new(big.Int).Exp(big.NewInt(3*5*7), big.NewInt(20), nil)
@@ -131,10 +131,10 @@ func TestPathsAgreeOnNonUnits(t *testing.T) {
 		if !long.Enabled() && !slices.Contains(counts, n) {
 			continue
 		}
-		xs := s.corners(m, n)
+		xs := s.edgeResidues(m, n)
 		xs[n/2] = big.NewInt(105)
 		xs[n-1] = new(big.Int)
-		agree(t, m, xs, all(s.numbers(2, 128), s.sums(n, 40, n, 5)))
+		checkBackends(t, m, xs, fullComputation(s.numbers(2, 128), s.sums(n, 40, n, 5)))
 	}
 }
 
@@ -157,7 +157,7 @@ func TestPathsInUse(t *testing.T) {
 	}
 }
 
-func TestChoiceOfPath(t *testing.T) {
+func TestChooseBackend(t *testing.T) {
 	for _, c := range []struct {
 		value     string
 		supported string

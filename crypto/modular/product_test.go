@@ -28,7 +28,7 @@ func TestMulIsElementWise(t *testing.T) {
 	})
 }
 
-func TestProductFollowsItsDefinition(t *testing.T) {
+func TestProductMatchesReference(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := moduli(256).Draw(rt, "m")
 		xs := residues(m, 3*productBlock).Draw(rt, "xs")
@@ -41,7 +41,7 @@ func TestProductFollowsItsDefinition(t *testing.T) {
 // Product multiplies elements in blocks, and then multiplies the results likewise. These lengths
 // cover up to three such levels, with full and partial final blocks.
 func TestProductOfMany(t *testing.T) {
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(1)
 		r := newRing(s.modulus(128), e)
 		for _, n := range []int{
@@ -95,7 +95,7 @@ func TestNonUnitsAreFound(t *testing.T) {
 
 // Inverse processes long vectors in blocks. Its error must identify the first non-invertible
 // element, whichever block contains it.
-func TestInverseOfLargeVectors(t *testing.T) { eachPath(t, testInverseOfLargeVectors) }
+func TestInverseOfLargeVectors(t *testing.T) { eachBackend(t, testInverseOfLargeVectors) }
 
 func testInverseOfLargeVectors(t *testing.T, e *engine) {
 	s := newSource(2)

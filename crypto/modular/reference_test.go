@@ -87,7 +87,7 @@ func refDecode(blob []byte, m *big.Int) error {
 
 // refAllOps returns the expected output of runAllOps for the residues xs, with xs[0] as the fixed
 // base.
-func refEverything(xs, exps []*big.Int, bits int, sums Sums, m *big.Int) []byte {
+func refAllOps(xs, exps []*big.Int, bits int, sums Sums, m *big.Int) []byte {
 	power := func(e *big.Int) func(x *big.Int) *big.Int {
 		return func(x *big.Int) *big.Int { return refExp(x, e, m) }
 	}

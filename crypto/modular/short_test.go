@@ -12,7 +12,7 @@ func wantPowers(t *testing.T, e *engine, root, base *big.Int, bits, count int) *
 	t.Helper()
 	r := newRing(new(big.Int).Mul(root, root), e)
 	f := r.FixedBase(base, bits)
-	exps := newSource(40).corners(new(big.Int).Lsh(big.NewInt(1), uint(bits)), count-1)
+	exps := newSource(40).edgeResidues(new(big.Int).Lsh(big.NewInt(1), uint(bits)), count-1)
 	exps = append(exps, new(big.Int))
 	wantInts(t, "FixedBase", f.Exp(exps), refMap(exps, func(x *big.Int) *big.Int { return refExp(base, x, r.m) }))
 	return f
@@ -30,14 +30,14 @@ func (s source) unit(root *big.Int) *big.Int {
 // With short table entries (see short.go), Exp keeps a running sum that doubles at every squaring.
 // At any comb depth, the sum must not overflow for the smallest modulus that uses such entries.
 func TestShortEntriesAtTheirLimit(t *testing.T) {
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(41)
 		for _, size := range []int{1, 1 << 15, e.tableSize} {
 			small := *e
 			small.tableSize = size
 			shortest := 0
 			for bits := 2; bits < 200 && (shortest == 0 || bits < shortest+2); bits++ {
-				for _, root := range s.extreme(bits) {
+				for _, root := range s.edgeModuli(bits) {
 					if wantPowers(t, &small, root, s.unit(root), 70, 3).short && shortest == 0 {
 						shortest = bits
 					}
@@ -53,10 +53,10 @@ func TestShortEntriesAtTheirLimit(t *testing.T) {
 // A large table gives a comb of depth 1, so hundreds of short entries (see short.go) are summed
 // without an intervening squaring.
 func TestManyShortEntries(t *testing.T) {
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s, large := newSource(42), *e
 		large.tableSize = 1 << 23
-		root := s.extreme(50)[1]
+		root := s.edgeModuli(50)[1]
 		if f := wantPowers(t, &large, root, s.unit(root), 2500, 4); !f.short || f.shape.blocks < 256 {
 			t.Errorf("a table of the shape %+v, short: %t", f.shape, f.short)
 		}
@@ -64,7 +64,7 @@ func TestManyShortEntries(t *testing.T) {
 }
 
 func TestOnlyUnitsHaveShortEntries(t *testing.T) {
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		factor := newSource(43).modulus(64)
 		root := new(big.Int).Mul(factor, factor) // the modulus is root², and root is itself a square
 		for i, base := range []*big.Int{big.NewInt(2), new(big.Int), factor, root} {
@@ -77,7 +77,7 @@ func TestOnlyUnitsHaveShortEntries(t *testing.T) {
 
 func TestPacksShareAPassOverTheTable(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s, small := newSource(44), *e
 		small.tableSize = 1 << 16
 		root := s.modulus(100)
@@ -88,7 +88,7 @@ func TestPacksShareAPassOverTheTable(t *testing.T) {
 }
 
 func TestNonUnitsModuloASquare(t *testing.T) {
-	eachPath(t, func(t *testing.T, e *engine) {
+	eachBackend(t, func(t *testing.T, e *engine) {
 		s := newSource(45)
 		p, q := s.modulus(64), s.modulus(64)
 		root := new(big.Int).Mul(p, q)

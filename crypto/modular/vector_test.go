@@ -23,7 +23,7 @@ func TestRingReducesIntoRange(t *testing.T) {
 	})
 }
 
-func TestRingKeepsItsModulus(t *testing.T) {
+func TestRingCopiesModulus(t *testing.T) {
 	m := big.NewInt(257)
 	r := NewRing(m)
 	m.SetInt64(4)
@@ -33,11 +33,11 @@ func TestRingKeepsItsModulus(t *testing.T) {
 	}
 }
 
-func TestVectorCannotBeChangedFromOutside(t *testing.T) { eachPath(t, testVectorCannotBeChanged) }
+func TestVectorCannotBeChangedFromOutside(t *testing.T) { eachBackend(t, testVectorCannotBeChanged) }
 
 func testVectorCannotBeChanged(t *testing.T, e *engine) {
 	xs := []*big.Int{big.NewInt(1), big.NewInt(2), big.NewInt(3)}
-	v := newRing(oddAbove(100, 64), e).Vector(xs)
+	v := newRing(shiftedPlusOne(100, 64), e).Vector(xs)
 	part, picked, joined := v.Slice(0, 2), v.Select([]int{2, 0}), Concat(v, v)
 	xs[0].SetInt64(9)
 	v.At(0).SetInt64(9)
@@ -95,7 +95,7 @@ func TestDecodeRejectsInvalidEncodings(t *testing.T) {
 	}
 }
 
-func TestGatheringFollowsSlices(t *testing.T) {
+func TestSliceConcatAndSelect(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		m := moduli(128).Draw(rt, "m")
 		xs := residues(m, 12).Draw(rt, "xs")
@@ -132,7 +132,7 @@ func TestMisuseOfVectorsPanics(t *testing.T) {
 		"ring of 0":            func() { NewRing(new(big.Int)) },
 		"ring of -3":           func() { NewRing(big.NewInt(-3)) },
 		"ring of 4":            func() { NewRing(big.NewInt(4)) },
-		"ring too long":        func() { NewRing(oddAbove(1, MaxBits)) },
+		"ring too long":        func() { NewRing(shiftedPlusOne(1, MaxBits)) },
 		"vector of nil":        func() { r.Vector([]*big.Int{nil}) },
 		"At below":             func() { v.At(-1) },
 		"At above":             func() { v.At(2) },

@@ -22,7 +22,7 @@ func TestKeySharesShareTheSecretKey(t *testing.T) {
 				t.Fatalf("N = %v·%v is not the product of two primes", s.p, s.q)
 			}
 			delta := s.sharing().Delta()
-			for _, pass := range []*arithmetic{s.first, s.last} {
+			for _, pass := range []*passValues{s.first, s.last} {
 				s.checkSharing(t, pass.shares, new(big.Int).Mul(delta, s.secretKey(pass)))
 			}
 			unit := new(big.Int).ModInverse(delta, s.N)
@@ -55,7 +55,7 @@ func (s *session) checkSharing(t *testing.T, shares []*big.Int, want *big.Int) {
 	}
 }
 
-func TestPhiSumsToPhi(t *testing.T) {
+func TestPhiPiecesSumToTotient(t *testing.T) {
 	n, p, q := findModulus(t, stream("phi"), 3)
 	d := paillier.Derivation{Parties: 3, Threshold: 1, Kappa: testKappa, N: n}
 	total := new(big.Int)
@@ -90,7 +90,7 @@ func (r *repeater) Read(p []byte) (int, error) {
 
 // maxCoefficientStream returns a stream that makes every random polynomial coefficient as large as
 // possible when a secret with the given bound is shared.
-func largest(d paillier.Derivation, bound *big.Int) io.Reader {
+func maxCoefficientStream(d paillier.Derivation, bound *big.Int) io.Reader {
 	delta := new(big.Int).MulRange(1, int64(d.Parties))
 	mask := delta.Mul(delta, delta)
 	mask.Mul(mask, bound)
@@ -121,7 +121,7 @@ func TestBoundsHoldAtTheExtremes(t *testing.T) {
 				}
 			}
 		}
-		if got := sharing.Share(largest(d, d.N), d.N, d.N)[d.Parties-1]; got.Cmp(d.ShareBound()) != 0 {
+		if got := sharing.Share(maxCoefficientStream(d, d.N), d.N, d.N)[d.Parties-1]; got.Cmp(d.ShareBound()) != 0 {
 			t.Errorf("%d parties: ShareBound is %v, the largest share %v", d.Parties, d.ShareBound(), got)
 		}
 		checkReshareBounds(t, d)
@@ -151,7 +151,7 @@ func checkReshareBounds(t *testing.T, d paillier.Derivation) {
 	total, attained := new(big.Int), false
 	for _, j := range points {
 		for _, x := range []*big.Int{sumBound, new(big.Int).Neg(sumBound)} {
-			shares := d.Reshare(largest(d, secretBound), j, sumBound, x)
+			shares := d.Reshare(maxCoefficientStream(d, secretBound), j, sumBound, x)
 			for _, y := range shares {
 				if y.CmpAbs(d.ReshareBound()) > 0 {
 					t.Errorf("%d parties: a share from Reshare exceeds its bound", d.Parties)

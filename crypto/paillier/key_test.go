@@ -48,14 +48,14 @@ func TestEverySubsetDecrypts(t *testing.T) {
 					t.Errorf("parties %v decrypt to something else", points)
 				}
 			}
-			tooFew(t, s, cx)
+			checkTooFewParties(t, s, cx)
 		})
 	}
 }
 
 // checkTooFewParties checks that t parties, one fewer than required, cannot compute an N-th root of
 // v's first ciphertext by interpolating their key shares.
-func tooFew(t *testing.T, s *session, v *modular.Vector) {
+func checkTooFewParties(t *testing.T, s *session, v *modular.Vector) {
 	t.Helper()
 	for points := range shamir.Subsets(s.Parties, s.Threshold) {
 		exponent := new(big.Int)
@@ -146,7 +146,7 @@ func TestRandomizerBase(t *testing.T) {
 	}
 }
 
-func TestCheckNamesTheFirstNonUnit(t *testing.T) {
+func TestCheckReportsFirstNonUnit(t *testing.T) {
 	s := newSession(t, 3, 1)
 	good := s.key.Rerandomize(stream("check"), s.key.Embed(s.messages(stream("check"))))
 	square := new(big.Int).Mul(s.N, s.N)
@@ -298,7 +298,7 @@ func TestParamsValidate(t *testing.T) {
 	}
 }
 
-func TestKeyKeepsCopies(t *testing.T) {
+func TestNewKeyCopiesParams(t *testing.T) {
 	s := newSession(t, 3, 1)
 	p := s.key.Params
 	p.N, p.Y, p.HS = new(big.Int).Set(p.N), new(big.Int).Set(p.Y), new(big.Int).Set(p.HS)

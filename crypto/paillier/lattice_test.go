@@ -159,8 +159,8 @@ func smallRoots(b, c, n, limit *big.Int) []*big.Int {
 // the constant term.
 func integerRoots(poly []*big.Int, limit *big.Int) []*big.Int {
 	var roots []*big.Int
-	for _, x := range changes(poly, limit) {
-		if at(poly, x).Sign() == 0 {
+	for _, x := range bracketRoots(poly, limit) {
+		if evaluate(poly, x).Sign() == 0 {
 			roots = append(roots, x)
 		}
 	}
@@ -171,7 +171,7 @@ func integerRoots(poly []*big.Int, limit *big.Int) []*big.Int {
 // two integers around each other root. It first brackets the roots of the derivative. Between
 // consecutive results that are more than 1 apart, poly is monotonic, so bisection finds any root
 // there.
-func changes(poly []*big.Int, limit *big.Int) []*big.Int {
+func bracketRoots(poly []*big.Int, limit *big.Int) []*big.Int {
 	points := []*big.Int{new(big.Int), limit}
 	if len(poly) <= 1 {
 		return points
@@ -180,18 +180,18 @@ func changes(poly []*big.Int, limit *big.Int) []*big.Int {
 	for k := range derivative {
 		derivative[k] = new(big.Int).Mul(poly[k+1], big.NewInt(int64(k+1)))
 	}
-	points = changes(derivative, limit)
+	points = bracketRoots(derivative, limit)
 	found := slices.Clone(points)
 	for k := range points[1:] {
 		low, high := points[k], points[k+1]
-		sign := at(poly, low).Sign()
-		if sign*at(poly, high).Sign() >= 0 {
+		sign := evaluate(poly, low).Sign()
+		if sign*evaluate(poly, high).Sign() >= 0 {
 			continue
 		}
 		for new(big.Int).Sub(high, low).Cmp(one) > 0 {
 			middle := new(big.Int).Add(low, high)
 			middle.Rsh(middle, 1)
-			if at(poly, middle).Sign() == sign {
+			if evaluate(poly, middle).Sign() == sign {
 				low = middle
 			} else {
 				high = middle
@@ -203,7 +203,7 @@ func changes(poly []*big.Int, limit *big.Int) []*big.Int {
 	return slices.CompactFunc(found, func(x, y *big.Int) bool { return x.Cmp(y) == 0 })
 }
 
-func at(poly []*big.Int, x *big.Int) *big.Int {
+func evaluate(poly []*big.Int, x *big.Int) *big.Int {
 	y := new(big.Int)
 	for k := len(poly) - 1; k >= 0; k-- {
 		y.Mul(y, x).Add(y, poly[k])

@@ -68,7 +68,7 @@ import (
 
 // attackInput holds the inputs to the factoring attack: the coalition's shares, and the product
 // polynomial W evaluated at 0 and at one honest party's point.
-type opened struct {
+type attackInput struct {
 	n                *big.Int
 	parties          int
 	coalition        []int
@@ -79,7 +79,7 @@ type opened struct {
 }
 
 // quadratic returns the coefficients of the attack's quadratic equation in X, highest degree first.
-func (o opened) quadratic() [3]*big.Int {
+func (o attackInput) quadratic() [3]*big.Int {
 	points := append([]int{0}, o.coalition...)
 	l := basis(points, 0, o.point, o.n)
 	a, b := new(big.Int), new(big.Int)
@@ -109,7 +109,7 @@ func basis(points []int, k, x int, n *big.Int) *big.Int {
 }
 
 // isConsistentWith reports whether X = Δ·phi solves the attack's quadratic equation.
-func (o opened) fits(phi *big.Int) bool {
+func (o attackInput) isConsistentWith(phi *big.Int) bool {
 	q := o.quadratic()
 	x := new(big.Int).MulRange(1, int64(o.parties))
 	x.Mul(x, phi)
@@ -119,7 +119,7 @@ func (o opened) fits(phi *big.Int) bool {
 }
 
 // factor runs the attack. It returns the factors of N, or nil if it does not find them.
-func (o opened) factor() []*big.Int {
+func (o attackInput) factor() []*big.Int {
 	q := o.quadratic()
 	delta := new(big.Int).MulRange(1, int64(o.parties))
 	// Write s = p+q-1 as s0 + m0·y, where s0 is the smallest integer ≥ ⌊2√N⌋-1 that is congruent to
@@ -165,7 +165,7 @@ func (o opened) factor() []*big.Int {
 //
 // The attack's unknown y has up to 39 bits. Exhaustive search (Fermat factorization) would find it
 // without a leak, but takes far longer than these tests, so it cannot explain the attack's success.
-func toy(parties int, label string) (d paillier.Derivation, p, q []*big.Int) {
+func toyDerivation(parties int, label string) (d paillier.Derivation, p, q []*big.Int) {
 	const bits = 48
 	m0, _ := formOf(parties)
 	prime := func(r io.Reader) *big.Int {
@@ -203,9 +203,9 @@ func formOf(parties int) (m0, residue int64) {
 // attack collects the inputs for coalition's factoring attack, taking atZero as W(0) and atPoint as
 // W(point).
 func attack(
-	d paillier.Derivation, a *arithmetic, coalition []int, atZero *big.Int, point int, atPoint *big.Int,
-) opened {
-	o := opened{n: d.N, parties: d.Parties, coalition: coalition, point: point, atZero: atZero, atPoint: atPoint}
+	d paillier.Derivation, a *passValues, coalition []int, atZero *big.Int, point int, atPoint *big.Int,
+) attackInput {
+	o := attackInput{n: d.N, parties: d.Parties, coalition: coalition, point: point, atZero: atZero, atPoint: atPoint}
 	o.m0, o.firstResidue = formOf(d.Parties)
 	for _, c := range coalition {
 		o.phi = append(o.phi, a.phi[c-1])
@@ -216,7 +216,7 @@ func attack(
 
 // unmasked returns the products w_j mod N that the parties would publish if they skipped
 // re-sharing, and the value W(0) interpolated from them.
-func unmasked(d paillier.Derivation, a *arithmetic) (values []*big.Int, atZero *big.Int) {
+func unmasked(d paillier.Derivation, a *passValues) (values []*big.Int, atZero *big.Int) {
 	for j := range d.Parties {
 		values = append(values, new(big.Int).Mul(a.phi[j], a.betas[j]))
 	}
@@ -225,7 +225,7 @@ func unmasked(d paillier.Derivation, a *arithmetic) (values []*big.Int, atZero *
 	return values, shamir.Combine(shamir.Points(multipliers), values[:multipliers], d.N)
 }
 
-func honest(parties int, coalition []int) (list []int) {
+func honestParties(parties int, coalition []int) (list []int) {
 	for _, j := range shamir.Points(parties) {
 		if !slices.Contains(coalition, j) {
 			list = append(list, j)
@@ -244,12 +244,12 @@ func TestOnlyOpenedProductsRevealTheFactors(t *testing.T) {
 		parties int
 		label   string
 	}{{3, "a"}, {5, "a"}} {
-		d, p, q := toy(c.parties, c.label)
+		d, p, q := toyDerivation(c.parties, c.label)
 		a := derive(d, p, q, stream)
 		values, atZero := unmasked(d, a)
 		coalitions := slices.Collect(shamir.Subsets(c.parties, d.Threshold))
 		for _, coalition := range coalitions[:3] {
-			point := honest(c.parties, coalition)[0]
+			point := honestParties(c.parties, coalition)[0]
 			found := attack(d, a, coalition, atZero, point, values[point-1]).factor()
 			if len(found) != 2 || new(big.Int).Mul(found[0], found[1]).Cmp(d.N) != 0 ||
 				found[0].Cmp(one) <= 0 || found[1].Cmp(one) <= 0 {
@@ -258,11 +258,11 @@ func TestOnlyOpenedProductsRevealTheFactors(t *testing.T) {
 			}
 		}
 		coalition := coalitions[0]
-		point := honest(c.parties, coalition)[0]
+		point := honestParties(c.parties, coalition)[0]
 		for name, atPoint := range substitutes(t, d, a, coalition, point) {
 			// W(0) = Δ²·φ·β is public in the actual derivation as well, because it equals θ/Δ².
 			o := attack(d, a, coalition, atZero, point, atPoint)
-			if o.fits(phiOf(d, p, q)) {
+			if o.isConsistentWith(phiOf(d, p, q)) {
 				t.Errorf("%d parties: %s is W(x)", c.parties, name)
 			}
 			if found := o.factor(); found != nil {
@@ -279,7 +279,7 @@ func phiOf(d paillier.Derivation, p, q []*big.Int) *big.Int {
 
 // substitutes returns plausible guesses for W(point), built from values that the coalition knows
 // after section 2.10 of party/PROTOCOL.md.
-func substitutes(t *testing.T, d paillier.Derivation, a *arithmetic, coalition []int, point int) map[string]*big.Int {
+func substitutes(t *testing.T, d paillier.Derivation, a *passValues, coalition []int, point int) map[string]*big.Int {
 	t.Helper()
 	public := residues(a.shares, d.N)
 	theta, err := d.Theta(public)
@@ -290,7 +290,7 @@ func substitutes(t *testing.T, d paillier.Derivation, a *arithmetic, coalition [
 	scale := new(big.Int).ModInverse(new(big.Int).Mul(delta, delta), d.N)
 	own := coalition[0] - 1
 	received := a.reshares[point-1][own]
-	overL := overLagrange(d, received, point)
+	overL := divideByLagrange(d, received, point)
 	list := map[string]*big.Int{
 		"S(x)":                         public[point-1],
 		"S(x)/Δ²":                      new(big.Int).Mul(public[point-1], scale),
@@ -310,7 +310,7 @@ func substitutes(t *testing.T, d paillier.Derivation, a *arithmetic, coalition [
 }
 
 // divideByLagrange divides x by party j's integer Lagrange coefficient L_j, modulo N.
-func overLagrange(d paillier.Derivation, x *big.Int, j int) *big.Int {
+func divideByLagrange(d paillier.Derivation, x *big.Int, j int) *big.Int {
 	l := shamir.Integer{Parties: d.Parties, Threshold: d.Threshold, Kappa: d.Kappa}.Lagrange(shamir.Points(2*d.Threshold + 1))[j-1]
 	inverse := new(big.Int).ModInverse(new(big.Int).Mod(l, d.N), d.N)
 	return inverse.Mul(inverse, x)
@@ -411,7 +411,7 @@ func vanishing(parties int, points []int) []*big.Int {
 }
 
 // addScaled returns coefficients + difference·vanishing, computed element by element.
-func move(coefficients []*big.Int, difference *big.Int, vanishing []*big.Int) []*big.Int {
+func addScaled(coefficients []*big.Int, difference *big.Int, vanishing []*big.Int) []*big.Int {
 	moved := make([]*big.Int, len(coefficients))
 	for k := range moved {
 		moved[k] = new(big.Int).Mul(difference, vanishing[k])
@@ -421,7 +421,7 @@ func move(coefficients []*big.Int, difference *big.Int, vanishing []*big.Int) []
 }
 
 // passes holds both passes of a derivation.
-type passes struct{ first, last *arithmetic }
+type passes struct{ first, last *passValues }
 
 // run executes both passes of the derivation with the random values in c.
 func (c *coins) run(t *testing.T, d paillier.Derivation, p, q []*big.Int) passes {
@@ -430,7 +430,7 @@ func (c *coins) run(t *testing.T, d paillier.Derivation, p, q []*big.Int) passes
 	return passes{first, rescale(d, first, thetaOf(t, d, first), c.stream(t, d))}
 }
 
-func thetaOf(t *testing.T, d paillier.Derivation, a *arithmetic) *big.Int {
+func thetaOf(t *testing.T, d paillier.Derivation, a *passValues) *big.Int {
 	t.Helper()
 	theta, err := d.Theta(residues(a.shares, d.N))
 	if err != nil {
@@ -442,11 +442,11 @@ func thetaOf(t *testing.T, d paillier.Derivation, a *arithmetic) *big.Int {
 // forOtherPhi returns random values and pieces of p for a derivation in which φ is larger by
 // difference but the coalition's view is unchanged. The difference is added to the last honest
 // party's piece of φ.
-func (c *coins) other(
+func (c *coins) forOtherPhi(
 	t *testing.T, d paillier.Derivation, p, q []*big.Int, a passes, coalition []int, difference *big.Int,
 ) (*coins, []*big.Int) {
 	t.Helper()
-	honest := honest(d.Parties, coalition)
+	honest := honestParties(d.Parties, coalition)
 	k := honest[len(honest)-1] - 1
 	zero := vanishing(d.Parties, coalition)
 	phi := phiOf(d, p, q)
@@ -469,16 +469,16 @@ func (c *coins) other(
 		reshareAgain:     otherReshare(d, a.last, c.reshareAgain, coalition, difference, movedAgain),
 	}
 	v.beta[k] = beta
-	v.phiCoefficients[k] = move(c.phiCoefficients[k], difference, zero)
-	v.betaCoefficients[k] = move(c.betaCoefficients[k], moved, zero)
-	v.rescale[k] = move(c.rescale[k], movedAgain, zero)
+	v.phiCoefficients[k] = addScaled(c.phiCoefficients[k], difference, zero)
+	v.betaCoefficients[k] = addScaled(c.betaCoefficients[k], moved, zero)
+	v.rescale[k] = addScaled(c.rescale[k], movedAgain, zero)
 	return v, pieces
 }
 
 // otherReshare adjusts one pass's Reshare coefficients so that the coalition receives the same
 // shares after φ and β increase by phi and beta. One honest party absorbs both increases, so the
 // sums f_φ and f_β change exactly as that party's polynomials do.
-func otherReshare(d paillier.Derivation, a *arithmetic, coefficients [][]*big.Int, coalition []int, phi, beta *big.Int) (moved [][]*big.Int) {
+func otherReshare(d paillier.Derivation, a *passValues, coefficients [][]*big.Int, coalition []int, phi, beta *big.Int) (moved [][]*big.Int) {
 	lagrange := shamir.Integer{Parties: d.Parties, Threshold: d.Threshold, Kappa: d.Kappa}.Lagrange(shamir.Points(2*d.Threshold + 1))
 	for j, l := range lagrange {
 		at := vanishingAt(d.Parties, coalition, j+1)
@@ -486,7 +486,7 @@ func otherReshare(d paillier.Derivation, a *arithmetic, coefficients [][]*big.In
 		betaShare := new(big.Int).Add(a.betas[j], new(big.Int).Mul(beta, at))
 		product := phiShare.Mul(phiShare, betaShare)
 		product.Sub(product, new(big.Int).Mul(a.phi[j], a.betas[j])).Mul(product, l)
-		moved = append(moved, move(coefficients[j], product, vanishing(d.Parties, coalition)))
+		moved = append(moved, addScaled(coefficients[j], product, vanishing(d.Parties, coalition)))
 	}
 	return moved
 }
@@ -505,7 +505,7 @@ func vanishingAt(parties int, points []int, x int) *big.Int {
 
 // view lists the values that coalition sees in one pass (party/PROTOCOL.md, sections 2.8 to 2.10):
 // the shares it receives, their sums, and the published S_i mod N.
-func view(d paillier.Derivation, a *arithmetic, coalition []int) []string {
+func view(d paillier.Derivation, a *passValues, coalition []int) []string {
 	var seen []string
 	for _, c := range coalition {
 		for i, dealt := range a.secrets {
@@ -531,7 +531,7 @@ func (a passes) view(d paillier.Derivation, coalition []int) []string {
 // two runs, because each run's products match only its own φ.
 func TestViewOfDerivationFitsEveryPhi(t *testing.T) {
 	for _, parties := range []int{3, 5, 7} {
-		d, p, q := toy(parties, "view")
+		d, p, q := toyDerivation(parties, "view")
 		r := stream("worlds", parties)
 		c := drawCoins(d, r)
 		a := c.run(t, d, p, q)
@@ -542,15 +542,15 @@ func TestViewOfDerivationFitsEveryPhi(t *testing.T) {
 			for _, difference := range []*big.Int{
 				one, big.NewInt(-1), sample.Below(r, half), new(big.Int).Neg(sample.Below(r, half)),
 			} {
-				v, pieces := c.other(t, d, p, q, a, coalition, difference)
+				v, pieces := c.forOtherPhi(t, d, p, q, a, coalition, difference)
 				b := v.run(t, d, pieces, q)
 				if got := b.view(d, coalition); !slices.Equal(got, want) {
 					t.Fatalf("%d parties: %v can distinguish φ from φ%+d:\n%v\nwant\n%v",
 						parties, coalition, difference, got, want)
 				}
 				phis := [2]*big.Int{phi, new(big.Int).Add(phi, difference)}
-				compareRuns(t, d, [2]*arithmetic{a.first, b.first}, coalition, phis)
-				compareRuns(t, d, [2]*arithmetic{a.last, b.last}, coalition, phis)
+				compareRuns(t, d, [2]*passValues{a.first, b.first}, coalition, phis)
+				compareRuns(t, d, [2]*passValues{a.last, b.last}, coalition, phis)
 			}
 		}
 	}
@@ -558,15 +558,15 @@ func TestViewOfDerivationFitsEveryPhi(t *testing.T) {
 
 // compareRuns checks that each run's product W(x) is consistent with that run's φ but not with the
 // other run's, even though both have the same W(0).
-func compareRuns(t *testing.T, d paillier.Derivation, runs [2]*arithmetic, coalition []int, phis [2]*big.Int) {
+func compareRuns(t *testing.T, d paillier.Derivation, runs [2]*passValues, coalition []int, phis [2]*big.Int) {
 	t.Helper()
-	for _, x := range honest(d.Parties, coalition) {
+	for _, x := range honestParties(d.Parties, coalition) {
 		for i, a := range runs {
 			values, atZero := unmasked(d, a)
 			o := attack(d, a, coalition, atZero, x, values[x-1])
-			if !o.fits(phis[i]) || o.fits(phis[1-i]) {
+			if !o.isConsistentWith(phis[i]) || o.isConsistentWith(phis[1-i]) {
 				t.Errorf("%d parties: the product at %d of run %d fits φ: %v, φ': %v",
-					d.Parties, x, i, o.fits(phis[0]), o.fits(phis[1]))
+					d.Parties, x, i, o.isConsistentWith(phis[0]), o.isConsistentWith(phis[1]))
 			}
 		}
 	}

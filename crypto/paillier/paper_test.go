@@ -20,7 +20,7 @@ import (
 // key shares and θ, and leak_test.go for section 2.9.
 
 // trivialPieces splits x into n additive pieces: x for party 1 and zero for the others.
-func whole(x int64, n int) []*big.Int {
+func trivialPieces(x int64, n int) []*big.Int {
 	pieces := zeros(n)
 	pieces[0].SetInt64(x)
 	return pieces
@@ -39,7 +39,7 @@ func TestThetaDiscardsExactlyTheCommonFactors(t *testing.T) {
 				continue
 			}
 			d := paillier.Derivation{Parties: 3, Threshold: 1, Kappa: 40, N: n}
-			a := derive(d, whole(p, 3), whole(q, 3), stream)
+			a := derive(d, trivialPieces(p, 3), trivialPieces(q, 3), stream)
 			theta, err := d.Theta(residues(a.shares, n))
 			factor := new(big.Int).GCD(nil, nil, n, big.NewInt(p+q-1)).Cmp(one) != 0
 			betaFactor := new(big.Int).GCD(nil, nil, n, a.beta()).Cmp(one) != 0
@@ -70,7 +70,7 @@ func TestThetaDiscardsExactlyTheCommonFactors(t *testing.T) {
 func TestThetaDiscardsCompositesThatPassForEveryBase(t *testing.T) {
 	for _, c := range []struct{ p, q int64 }{{343, 491}, {1331, 2663}, {1331, 7019}, {12167, 17987}} {
 		n := big.NewInt(c.p * c.q)
-		p, q := whole(c.p, 3), whole(c.q, 3)
+		p, q := trivialPieces(c.p, 3), trivialPieces(c.q, 3)
 		for index := range biprime.Tests(testKappa) {
 			if !isBiprime(n, biprime.Bases([]byte("liars"), []*big.Int{n}, index)[0], p, q) {
 				t.Fatalf("%d·%d fails the biprimality test", c.p, c.q)
@@ -107,7 +107,7 @@ func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 					continue
 				}
 				own := s.partials(coalition, ciphertext)
-				for _, missing := range honest(c.n, coalition) {
+				for _, missing := range honestParties(c.n, coalition) {
 					points := append(slices.Clone(coalition), missing)
 					for name, partial := range s.forged(coalition, missing, ciphertext) {
 						got, err := s.key.Decrypt(ciphertext, points, append(slices.Clone(own), partial))
@@ -219,7 +219,7 @@ func TestPartialDecryptionsFollowFromTheRoot(t *testing.T) {
 		root := sample.Unit(stream("root", c.n), s.N)
 		residue := s.key.ResidueRing().Vector([]*big.Int{power(root, s.N, s.N)})
 		for coalition := range shamir.Subsets(c.n, c.t) {
-			for _, j := range honest(c.n, coalition) {
+			for _, j := range honestParties(c.n, coalition) {
 				follows := new(big.Rat)
 				for k, point := range coalition {
 					share := new(big.Rat).SetInt(s.last.shares[point-1])

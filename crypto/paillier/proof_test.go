@@ -78,7 +78,7 @@ func TestLongStatement(t *testing.T) {
 
 // Verify must reject altered partial decryptions, whether the malicious party reuses the original
 // proof or generates a new one.
-func TestWrongPartialsHaveNoProof(t *testing.T) {
+func TestVerifyRejectsWrongPartials(t *testing.T) {
 	s := newSession(t, 5, 2)
 	claim, proof := statement(s, 4)
 	element := func(x *big.Int) *modular.Vector { return s.key.ResidueRing().Vector([]*big.Int{x}) }
@@ -106,7 +106,7 @@ func TestWrongPartialsHaveNoProof(t *testing.T) {
 	}
 }
 
-func TestProofsHoldForOneStatement(t *testing.T) {
+func TestVerifyRejectsAlteredStatementOrProof(t *testing.T) {
 	s := newSession(t, 5, 2)
 	claim, proof := statement(s, 3)
 	width := s.key.ResidueRing().Width()

@@ -24,7 +24,7 @@ const (
 type session struct {
 	paillier.Derivation
 	key         *paillier.Key
-	first, last *arithmetic // values from the derivation's first and second pass
+	first, last *passValues // values from the derivation's first and second pass
 	shares      []*big.Int  // key shares; shares[i] belongs to party i+1
 	p, q        *big.Int
 }
@@ -128,7 +128,7 @@ func sessionOf(t testing.TB, d paillier.Derivation, p, q []*big.Int) *session {
 
 // passValues holds the values that all parties compute in one pass of the key derivation
 // (party/PROTOCOL.md, sections 2.8 to 2.10).
-type arithmetic struct {
+type passValues struct {
 	pieces     []*big.Int   // each party's piece β_i of β
 	phi, betas []*big.Int   // f_φ(j) and f_β(j), the sums of the shares that party j received
 	secrets    [][]*big.Int // each party's output from Share: shares of φ_i (first pass only), then of β_i
@@ -137,12 +137,12 @@ type arithmetic struct {
 }
 
 // beta returns β, the sum of the parties' pieces β_i.
-func (a *arithmetic) beta() *big.Int { return sum(a.pieces) }
+func (a *passValues) beta() *big.Int { return sum(a.pieces) }
 
 // derive runs the first pass for all parties, given their pieces of p and q. The party with
 // zero-based index i reads its randomness from stream("secrets", i) and stream("reshare", i).
-func derive(d paillier.Derivation, p, q []*big.Int, stream func(label string, parts ...int) io.Reader) *arithmetic {
-	a := &arithmetic{phi: zeros(d.Parties)}
+func derive(d paillier.Derivation, p, q []*big.Int, stream func(label string, parts ...int) io.Reader) *passValues {
+	a := &passValues{phi: zeros(d.Parties)}
 	for i := range d.Parties {
 		r := stream("secrets", i)
 		a.pieces = append(a.pieces, sample.Below(r, d.N))
@@ -156,8 +156,8 @@ func derive(d paillier.Derivation, p, q []*big.Int, stream func(label string, pa
 
 // rescale runs the second pass for all parties, reading randomness from the streams labelled
 // "rescale" and "reshare again".
-func rescale(d paillier.Derivation, first *arithmetic, theta *big.Int, stream func(label string, parts ...int) io.Reader) *arithmetic {
-	a := &arithmetic{phi: first.phi}
+func rescale(d paillier.Derivation, first *passValues, theta *big.Int, stream func(label string, parts ...int) io.Reader) *passValues {
+	a := &passValues{phi: first.phi}
 	for i, beta := range first.pieces {
 		a.pieces = append(a.pieces, d.Rescale(beta, theta))
 		a.secrets = append(a.secrets, d.Share(stream("rescale", i), a.pieces[i]))
@@ -168,7 +168,7 @@ func rescale(d paillier.Derivation, first *arithmetic, theta *big.Int, stream fu
 
 // multiply computes the shares S_i of Δ⁴·φ·β. It sums the shares of β that each party received,
 // then runs Reshare for parties 1..2t+1.
-func (a *arithmetic) multiply(d paillier.Derivation, stream func(j int) io.Reader) {
+func (a *passValues) multiply(d paillier.Derivation, stream func(j int) io.Reader) {
 	a.betas, a.shares = zeros(d.Parties), zeros(d.Parties)
 	for _, dealt := range a.secrets {
 		addTo(a.betas, dealt[len(dealt)-d.Parties:])
@@ -213,7 +213,7 @@ func (s *session) sharing() shamir.Integer {
 }
 
 // secretKey returns Δ⁴·φ(N)·β, the secret of which the parties hold shares after pass.
-func (s *session) secretKey(pass *arithmetic) *big.Int {
+func (s *session) secretKey(pass *passValues) *big.Int {
 	d := new(big.Int).Mul(new(big.Int).Sub(s.p, one), new(big.Int).Sub(s.q, one))
 	d.Mul(d, pass.beta())
 	return d.Mul(d, new(big.Int).Exp(s.sharing().Delta(), big.NewInt(4), nil))

@@ -84,7 +84,7 @@ func TestUnitRejectsNonUnits(t *testing.T) {
 }
 
 // referenceBelow is a naive, bit-by-bit implementation of the algorithm documented for Below.
-func belowLiterally(r io.ByteReader, bound *big.Int) *big.Int {
+func referenceBelow(r io.ByteReader, bound *big.Int) *big.Int {
 	bits := new(big.Int).Sub(bound, big.NewInt(1)).BitLen()
 	for {
 		var digits strings.Builder
@@ -117,7 +117,7 @@ func TestBelowMatchesItsDocumentation(t *testing.T) {
 		}
 		fast, slow := bytes.NewReader(stream), bytes.NewReader(stream)
 		for range 3 {
-			got, want := sample.Below(fast, bound), belowLiterally(slow, bound)
+			got, want := sample.Below(fast, bound), referenceBelow(slow, bound)
 			if got.Cmp(want) != 0 || fast.Len() != slow.Len() {
 				t.Fatalf("Below(%v) = %v with %d bytes left, want %v with %d", bound, got, fast.Len(), want, slow.Len())
 			}

@@ -79,7 +79,7 @@ func TestHashEncodingIsInjective(t *testing.T) {
 	}
 }
 
-func TestStreamDoesNotDependOnReads(t *testing.T) {
+func TestStreamIsIndependentOfReadSizes(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		var key [32]byte
 		copy(key[:], rapid.SliceOfN(rapid.Byte(), 32, 32).Draw(rt, "key"))

@@ -54,7 +54,7 @@ func TestOpenInvertsSeal(t *testing.T) {
 	})
 }
 
-func TestSealAndOpenLeaveTheirArgumentsAlone(t *testing.T) {
+func TestSealAndOpenDoNotModifyArguments(t *testing.T) {
 	p := pair(t, "alice", "bob")
 	text := make([]byte, 5, 100)
 	copy(text, "hello")
@@ -71,7 +71,7 @@ func TestSealAndOpenLeaveTheirArgumentsAlone(t *testing.T) {
 }
 
 // mustNotOpen checks that p.Open rejects box with ErrOpen and returns no plaintext.
-func sealed(t *testing.T, what string, p *Pair, box []byte, context ...[]byte) {
+func mustNotOpen(t *testing.T, what string, p *Pair, box []byte, context ...[]byte) {
 	t.Helper()
 	text, err := p.Open(box, context...)
 	if !errors.Is(err, ErrOpen) || text != nil {
@@ -87,16 +87,16 @@ func TestOpenRefusesEveryChange(t *testing.T) {
 		for bit := range 8 * len(box) {
 			changed := bytes.Clone(box)
 			changed[bit/8] ^= 1 << (bit % 8)
-			sealed(t, fmt.Sprintf("bit %d flipped", bit), p, changed, context)
+			mustNotOpen(t, fmt.Sprintf("bit %d flipped", bit), p, changed, context)
 		}
 		for n := range box {
-			sealed(t, fmt.Sprintf("the first %d bytes", n), p, box[:n], context)
-			sealed(t, fmt.Sprintf("without the first %d bytes", n+1), p, box[n+1:], context)
+			mustNotOpen(t, fmt.Sprintf("the first %d bytes", n), p, box[:n], context)
+			mustNotOpen(t, fmt.Sprintf("without the first %d bytes", n+1), p, box[n+1:], context)
 		}
-		sealed(t, "a byte more", p, append(bytes.Clone(box), 0), context)
+		mustNotOpen(t, "a byte more", p, append(bytes.Clone(box), 0), context)
 	}
 	one, two := p.Seal([]byte("one"), context), p.Seal([]byte("two"), context)
-	sealed(t, "the vector of another box", p, append(bytes.Clone(one[:sha256.Size]), two[sha256.Size:]...), context)
+	mustNotOpen(t, "the vector of another box", p, append(bytes.Clone(one[:sha256.Size]), two[sha256.Size:]...), context)
 }
 
 // The peer knows the keys, so it could seal a box with an arbitrary IV instead of the synthetic
@@ -108,7 +108,7 @@ func TestOpenRefusesChosenVectors(t *testing.T) {
 	text := []byte("text")
 	for _, vector := range [][32]byte{{}, {1}, p.syntheticIV([]byte("another text"), context)} {
 		box := p.aead(vector, context).Seal(vector[:], make([]byte, 12), text, nil)
-		sealed(t, "a chosen vector", p, box, context...)
+		mustNotOpen(t, "a chosen vector", p, box, context...)
 	}
 	vector := p.syntheticIV(text, context)
 	box := p.aead(vector, context).Seal(vector[:], make([]byte, 12), text, nil)
@@ -123,18 +123,18 @@ func TestOpenRefusesOtherPairs(t *testing.T) {
 		"alice alice", "bob bob", "alice carol", "bob carol", "carol alice", "carol bob", "carol carol",
 	} {
 		own, peer, _ := strings.Cut(ends, " ")
-		sealed(t, ends, pair(t, own, peer), box, []byte("slot"))
+		mustNotOpen(t, ends, pair(t, own, peer), box, []byte("slot"))
 	}
 }
 
 // A Pair is symmetric, so the context must bind a box to its direction. It does so through the
 // slot's subject, which names the sender and the recipient.
-func TestContextGivesTheDirection(t *testing.T) {
+func TestContextBindsDirection(t *testing.T) {
 	alice, bob := pair(t, "alice", "bob"), pair(t, "bob", "alice")
 	there, back := []byte("risk.s.keygen.1.bob.alice.0"), []byte("risk.s.keygen.1.alice.bob.0")
 	box := alice.Seal([]byte("text"), there)
-	sealed(t, "reflected to alice", alice, box, back)
-	sealed(t, "in the other direction", bob, box, back)
+	mustNotOpen(t, "reflected to alice", alice, box, back)
+	mustNotOpen(t, "in the other direction", bob, box, back)
 	if bytes.Equal(box, bob.Seal([]byte("text"), back)) {
 		t.Error("both directions give the same box")
 	}
@@ -167,7 +167,7 @@ func sameList(a, b [][]byte) bool {
 
 // Encrypting two different plaintexts under the same key and nonce would expose both. The key is
 // derived from the synthetic IV, so different boxes must have different IVs.
-func TestNoKeyServesTwoTexts(t *testing.T) {
+func TestDifferentPlaintextsUseDifferentKeys(t *testing.T) {
 	p := pair(t, "alice", "bob")
 	seen := map[[32]byte]string{}
 	for _, context := range []string{"", "slot 0", "slot 1"} {
@@ -227,10 +227,10 @@ func TestPairBindsTheEncodingOfThePeer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealed(t, "the peer's top bit set", pair(t, "bob", "alice"), p.Seal([]byte("text")))
+	mustNotOpen(t, "the peer's top bit set", pair(t, "bob", "alice"), p.Seal([]byte("text")))
 }
 
-func TestKeysOfAPair(t *testing.T) {
+func TestPairKeyDerivation(t *testing.T) {
 	alice, bob := pair(t, "alice", "bob"), pair(t, "bob", "alice")
 	if alice.Key("tags", []byte("s")) != bob.Key("tags", []byte("s")) {
 		t.Error("the ends derive different keys")

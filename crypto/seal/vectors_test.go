@@ -64,7 +64,7 @@ func TestKnownBoxes(t *testing.T) {
 		if got, err := other.Open(v[5], v[2], v[3]); err != nil || !bytes.Equal(got, v[4]) {
 			t.Errorf("line %d: opened as %x, %v; want %x", i+2, got, err, v[4])
 		}
-		if got := plainSeal(t, v); !bytes.Equal(got, v[5]) {
+		if got := referenceSeal(t, v); !bytes.Equal(got, v[5]) {
 			t.Errorf("line %d: the plain construction gives %x, want %x", i+2, got, v[5])
 		}
 	}
@@ -93,17 +93,17 @@ func TestPublicKeyOfRFC7748(t *testing.T) {
 
 // referenceDerive computes one block of HKDF-SHA-256 output, following RFC 5869, sections 2.2 and
 // 2.3.
-func plainDerive(secret []byte, parts ...[]byte) []byte {
-	prk := plainMAC(make([]byte, 32), secret)
+func referenceDerive(secret []byte, parts ...[]byte) []byte {
+	prk := referenceMAC(make([]byte, 32), secret)
 	var info []byte
 	for _, part := range parts {
 		info = binary.BigEndian.AppendUint32(info, uint32(len(part)))
 		info = append(info, part...)
 	}
-	return plainMAC(prk, append(info, 1))
+	return referenceMAC(prk, append(info, 1))
 }
 
-func plainMAC(key, text []byte) []byte {
+func referenceMAC(key, text []byte) []byte {
 	mac := hmac.New(sha256.New, key)
 	mac.Write(text)
 	return mac.Sum(nil)
@@ -111,7 +111,7 @@ func plainMAC(key, text []byte) []byte {
 
 // referenceSeal computes the box for test vector v directly from standard library primitives,
 // following the package documentation.
-func plainSeal(t *testing.T, v vector) []byte {
+func referenceSeal(t *testing.T, v vector) []byte {
 	t.Helper()
 	own, err := ecdh.X25519().NewPrivateKey(v[0])
 	if err != nil {
@@ -129,9 +129,9 @@ func plainSeal(t *testing.T, v vector) []byte {
 	if bytes.Compare(low, high) > 0 {
 		low, high = high, low
 	}
-	secret := plainDerive(shared, []byte("riskprop/v1 pair"), low, high)
-	synthetic := plainMAC(plainDerive(secret, []byte("riskprop/v1 box vector"), v[2], v[3]), v[4])
-	block, err := aes.NewCipher(plainDerive(secret, []byte("riskprop/v1 box key"), synthetic, v[2], v[3]))
+	secret := referenceDerive(shared, []byte("riskprop/v1 pair"), low, high)
+	synthetic := referenceMAC(referenceDerive(secret, []byte("riskprop/v1 box vector"), v[2], v[3]), v[4])
+	block, err := aes.NewCipher(referenceDerive(secret, []byte("riskprop/v1 box key"), synthetic, v[2], v[3]))
 	if err != nil {
 		t.Fatal(err)
 	}

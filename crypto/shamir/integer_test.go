@@ -26,7 +26,7 @@ func TestIntegerSharesCombine(t *testing.T) {
 		points := rapid.Permutation(shamir.Points(s.Parties)).Draw(t, "order")[:rapid.IntRange(s.Threshold+1, s.Parties).Draw(t, "size")]
 
 		want := new(big.Int).Mul(s.Delta(), secret)
-		if got := rational(points, pick(shares, points)); !got.IsInt() || got.Num().Cmp(want) != 0 {
+		if got := interpolateRat(points, pick(shares, points)); !got.IsInt() || got.Num().Cmp(want) != 0 {
 			t.Fatalf("points %v interpolate to %v, want Δ·secret = %v", points, got, want)
 		}
 		sum := new(big.Int)
@@ -91,7 +91,7 @@ func TestShareBoundIsAttained(t *testing.T) {
 // t for the reciprocals of any t points, so changing the secret shifts the coefficients by at most
 // 2t·Δ·bound. Second, 2t <= Δ, so that shift is at most a fraction 2^-Kappa of their range,
 // 2^Kappa·Δ²·bound.
-func TestMaskingOutweighsEveryOtherSecret(t *testing.T) {
+func TestSecrecyProofInequalities(t *testing.T) {
 	for n := 2; n <= 8; n++ {
 		for threshold := 1; threshold < n; threshold++ {
 			for points := range shamir.Subsets(n, threshold) {
@@ -141,7 +141,7 @@ func TestThresholdIntegerSharesFitOtherSecrets(t *testing.T) {
 			}
 		}
 		want := new(big.Int).Mul(integer.Delta(), big.NewInt(-12345678))
-		if got := rational(shamir.Points(integer.Parties), all); got.Num().Cmp(want) != 0 || !got.IsInt() {
+		if got := interpolateRat(shamir.Points(integer.Parties), all); got.Num().Cmp(want) != 0 || !got.IsInt() {
 			t.Errorf("the other polynomial shares %v, want %v", got, want)
 		}
 	}

@@ -78,7 +78,7 @@ func zeroInts(n int) []*big.Int {
 // (party/PROTOCOL.md, sections 2.4 and 2.5; [BF97, section 2]). The published values must be
 // uniformly distributed over all vectors that interpolate to N = p·q, regardless of p, q and their
 // shares. The test enumerates all sharings of zero in Z_7 with t = 1 and n = 3.
-func TestZeroMasksLeaveNothingButTheProduct(t *testing.T) {
+func TestMaskedSharesRevealOnlyTheProduct(t *testing.T) {
 	const m, n, threshold = 7, 3, 1
 	field := big.NewInt(m)
 	points := shamir.Points(n)
@@ -270,11 +270,11 @@ func TestDegreeReductionOverTheIntegers(t *testing.T) {
 		want := new(big.Int).Exp(s.Delta(), big.NewInt(4), nil)
 		want.Mul(want, x).Mul(want, y)
 		for points := range shamir.Subsets(s.Parties, s.Threshold+1) {
-			if got := rational(points, pick(sums, points)); !got.IsInt() || got.Num().Cmp(want) != 0 {
+			if got := interpolateRat(points, pick(sums, points)); !got.IsInt() || got.Num().Cmp(want) != 0 {
 				t.Errorf("%+v: the parties %v hold shares of %v, want Δ⁴·x·y = %v", s, points, got, want)
 			}
 		}
-		if got := rational(shamir.Points(s.Threshold), sums[:s.Threshold]); got.IsInt() && got.Num().Cmp(want) == 0 {
+		if got := interpolateRat(shamir.Points(s.Threshold), sums[:s.Threshold]); got.IsInt() && got.Num().Cmp(want) == 0 {
 			t.Errorf("%+v: t parties open the product", s)
 		}
 	}
@@ -295,7 +295,7 @@ func TestLocalProductsNeedTwiceTheDegree(t *testing.T) {
 	want.Mul(want, big.NewInt(-1234*4321))
 	for size := 1; size <= s.Parties; size++ {
 		for points := range shamir.Subsets(s.Parties, size) {
-			got := rational(points, pick(products, points))
+			got := interpolateRat(points, pick(products, points))
 			if opens := got.IsInt() && got.Num().Cmp(want) == 0; opens != (size >= 2*s.Threshold+1) {
 				t.Errorf("the products of %v open the secret: %v", points, opens)
 			}

@@ -16,7 +16,7 @@ import (
 
 // interpolateRat interpolates shares at 0 over the rationals. It serves as an independent reference
 // implementation.
-func rational(points []int, shares []*big.Int) *big.Rat {
+func interpolateRat(points []int, shares []*big.Int) *big.Rat {
 	sum := new(big.Rat)
 	for k, p := range points {
 		term := new(big.Rat).SetInt(shares[k])
@@ -150,7 +150,7 @@ func TestLagrangeAgainstRationals(t *testing.T) {
 				ones[i] = new(big.Int)
 			}
 			ones[k] = big.NewInt(1)
-			want := rational(points, ones)
+			want := interpolateRat(points, ones)
 			inverse := new(big.Int).ModInverse(want.Denom(), m)
 			if inverse.Mod(inverse.Mul(inverse, want.Num()), m).Cmp(c) != 0 {
 				t.Fatalf("λ of %d among %v is %v mod %v, want %v", points[k], points, c, m, want)

@@ -78,7 +78,7 @@ func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint)
 func elsewhere(id string) ledger.Endpoint { return ledger.Endpoint{Bank: "there", ID: id} }
 
 // Limits.Ask truncates the list of leads without changing its order.
-func TestLengthOfTheListToAsk(t *testing.T) {
+func TestLeadLimit(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
 	for i := range 70 {
@@ -101,7 +101,7 @@ func TestLengthOfTheListToAsk(t *testing.T) {
 	}
 }
 
-func TestWhomToAsk(t *testing.T) {
+func TestLeadSelection(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
 	for i := range 40 {

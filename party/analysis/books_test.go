@@ -109,11 +109,11 @@ func (list bookings) count() (count float64) {
 
 // books holds a bank's input data, from which the tests compute the expected results.
 type books struct {
-	scores   map[string]float64 // initial scores, by account id
-	opening  map[string]float64 // own_funds column of accounts.csv, by account id
-	outcomes map[string]string
-	rows     bookings
-	clock    string // "date", "day", or empty if payments are undated
+	scores     map[string]float64 // initial scores, by account id
+	opening    map[string]float64 // own_funds column of accounts.csv, by account id
+	outcomes   map[string]string
+	rows       bookings
+	timeColumn string // "date", "day", or empty if payments are undated
 }
 
 func newBooks() *books {
@@ -141,7 +141,7 @@ func (b *books) all() bookings {
 // undated.
 func randomBooks(random *rand.Rand, size int, times string, periods bool) *books {
 	b := newBooks()
-	b.clock = map[string]string{"date": "date", "some dates": "date", "day": "day"}[times]
+	b.timeColumn = map[string]string{"date": "date", "some dates": "date", "day": "day"}[times]
 	own := func() ledger.Endpoint { return customer(fmt.Sprint("a", random.IntN(size))) }
 	foreign := func(accounts int) ledger.Endpoint {
 		bank := []string{"there", "there", "yonder", "far", "remote"}[random.IntN(5)]
@@ -158,7 +158,7 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 		if periods {
 			p.period = int(day / 12)
 		}
-		if b.clock == "date" {
+		if b.timeColumn == "date" {
 			p.day = math.Floor(day)
 		}
 		if times == "" || (times == "some dates" && random.IntN(3) == 0) {
@@ -237,8 +237,8 @@ func (b *books) files(bank string) (accounts, transactions []byte) {
 		accounts = fmt.Appendf(accounts, "%s,%v,%v\n", id, b.scores[id], b.opening[id])
 	}
 	transactions = []byte("id_source,bank_source,id_destination,bank_destination,amount,count,period,kind")
-	if b.clock != "" {
-		transactions = fmt.Append(transactions, ",", b.clock)
+	if b.timeColumn != "" {
+		transactions = fmt.Append(transactions, ",", b.timeColumn)
 	}
 	for _, p := range b.rows {
 		if p.from.Bank != bank && p.to.Bank != bank {
@@ -251,11 +251,11 @@ func (b *books) files(bank string) (accounts, transactions []byte) {
 		transactions = fmt.Appendf(transactions, "\n%s,%s,%s,%s,%.2f,%d,%d,%s",
 			p.from.ID, p.from.Bank, p.to.ID, p.to.Bank, p.amount, p.count, p.period, kind)
 		switch {
-		case b.clock == "day":
+		case b.timeColumn == "day":
 			transactions = fmt.Append(transactions, ",", p.day)
-		case b.clock == "date" && math.IsNaN(p.day):
+		case b.timeColumn == "date" && math.IsNaN(p.day):
 			transactions = append(transactions, ',')
-		case b.clock == "date": // start on 20 October so that the dates span two months
+		case b.timeColumn == "date": // start on 20 October so that the dates span two months
 			date := time.Date(2026, 10, 20+int(p.day), 0, 0, 0, 0, time.UTC)
 			transactions = fmt.Append(transactions, ",", date.Format(time.DateOnly))
 		}
@@ -285,9 +285,9 @@ func (b *books) alone(t *testing.T) *analysis.Result {
 }
 
 // peerBooks derives another member bank's books from b, dropping about 5 % of the payments.
-func (b *books) abroad(random *rand.Rand, bank string) *books {
+func (b *books) peerBooks(random *rand.Rand, bank string) *books {
 	other := newBooks()
-	other.clock = b.clock
+	other.timeColumn = b.timeColumn
 	for _, p := range b.rows {
 		for _, e := range []ledger.Endpoint{p.from, p.to} {
 			if e.Bank == bank {
@@ -315,7 +315,7 @@ type trial struct {
 // eachTrial calls check for a series of random banks, cycling through the ways of dating payments,
 // both methods and the kinds of run. It fails if a situation listed in required is never recorded
 // in trial.seen. Only half of the trials run unless slow tests are enabled.
-func eachTrial(t *testing.T, trials int, things []string, check func(*testing.T, trial)) {
+func eachTrial(t *testing.T, trials int, required []string, check func(*testing.T, trial)) {
 	t.Helper()
 	if !long.Enabled() {
 		trials /= 2
@@ -337,9 +337,9 @@ func eachTrial(t *testing.T, trials int, things []string, check func(*testing.T,
 			check(t, trial{b, r, baseline, random, b.all(), seen})
 		})
 	}
-	for _, thing := range things {
-		if seen[thing] == 0 && ran == trials {
-			t.Errorf("no bank had %q", thing)
+	for _, situation := range required {
+		if seen[situation] == 0 && ran == trials {
+			t.Errorf("no bank had %q", situation)
 		}
 	}
 }
@@ -363,7 +363,7 @@ func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r,
 	if run != "alone" {
 		ledgers := []*ledger.Ledger{l}
 		for _, bank := range consortium[1:] {
-			ledgers = append(ledgers, b.abroad(random, bank).ledger(t, bank, p.Rules()))
+			ledgers = append(ledgers, b.peerBooks(random, bank).ledger(t, bank, p.Rules()))
 		}
 		joint := plain.Join(ledgers).Run(plain.Options{Delta: p.Deltas(), Periods: l.Periods(), Noise: p.Noise,
 			Seed: 1, OpenShare: p.OpenShare, AlertShare: p.AlertShare})[0]
@@ -533,7 +533,7 @@ func parseNodes(t *testing.T, page []byte) *pageNode {
 
 // matchesFigure reports whether figure, such as "1,234", "0.25", "94 %" or "< 1 %", equals value to
 // the precision shown. An empty figure represents 0.
-func states(figure string, value float64) bool {
+func matchesFigure(figure string, value float64) bool {
 	switch figure {
 	case "":
 		return value == 0
@@ -554,7 +554,7 @@ func states(figure string, value float64) bool {
 // wantFigure fails the test unless figure matches value; see [matchesFigure].
 func wantFigure(t *testing.T, where, figure string, value float64) {
 	t.Helper()
-	if !states(figure, value) {
+	if !matchesFigure(figure, value) {
 		t.Errorf("%s: %q, but the books have %v", where, figure, value)
 	}
 }

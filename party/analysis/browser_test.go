@@ -207,52 +207,52 @@ func (v visitor) choose(initial, status string) {
 }
 
 // expectVisible checks that the page shows exactly the given case numbers and account rows.
-func (v visitor) sees(t *testing.T, cases string, accounts ...string) {
+func (v visitor) expectVisible(t *testing.T, cases string, accounts ...string) {
 	t.Helper()
 	v.Expect(".case", `e.id.replace("case-", "")`, strings.Fields(cases)...)
 	v.Expect("#table tbody th", innerText, accounts...)
 }
 
-func (v visitor) seesAll(t *testing.T) {
+func (v visitor) expectAllVisible(t *testing.T) {
 	t.Helper()
-	v.sees(t, "1 2 3 4", "big", ibanID, markupID, "cash", "small", "shop", "withheld", "idle")
+	v.expectVisible(t, "1 2 3 4", "big", ibanID, markupID, "cash", "small", "shop", "withheld", "idle")
 }
 
-func (v visitor) filters(t *testing.T) {
+func (v visitor) testFilters(t *testing.T) {
 	reset := func() {
 		t.Helper()
 		v.press("[type=reset]")
-		v.seesAll(t)
+		v.expectAllVisible(t)
 		v.Expect("#search, #status, #amount", "e.value", "", "", "")
 	}
 	v.fill("#search", "nl91 abna 0417"+kb.Enter)
-	v.sees(t, "1", ibanID)
+	v.expectVisible(t, "1", ibanID)
 	v.Expect("[role=status]", `e.innerText.match(/\d+/g)`, "1,4", "1,8")
 	reset()
 	v.fill("#search", `"q"'r']]>&amp;`) // matches an account id, a bank name and a label
-	v.sees(t, "1 2", markupID, "cash")
+	v.expectVisible(t, "1 2", markupID, "cash")
 	v.Type("?")
-	v.sees(t, "")
+	v.expectVisible(t, "")
 	reset()
 	v.fill("#search", "yonder") // matches a payer's bank
-	v.sees(t, "3")
+	v.expectVisible(t, "3")
 	reset()
 
 	v.choose("r", "repeated")
-	v.sees(t, "1", markupID)
+	v.expectVisible(t, "1", markupID)
 	v.choose("r", "reported")
-	v.sees(t, "3", "big")
+	v.expectVisible(t, "3", "big")
 	reset()
 	v.fill("#amount", "980") // exactly what account "small" paid, and more than it received
-	v.sees(t, "1 2 3 4", "big", ibanID, markupID, "cash", "small", "shop")
+	v.expectVisible(t, "1 2 3 4", "big", ibanID, markupID, "cash", "small", "shop")
 	v.Type("0")
-	v.sees(t, "1 3", "big", ibanID, markupID)
+	v.expectVisible(t, "1 3", "big", ibanID, markupID)
 	v.choose("o", "new repeated again")
-	v.sees(t, "1", ibanID, markupID)
+	v.expectVisible(t, "1", ibanID, markupID)
 	reset()
 }
 
-func (v visitor) sorts(t *testing.T) {
+func (v visitor) testSorting(t *testing.T) {
 	headers := v.Values("#table thead th", innerText)
 	for _, step := range []struct {
 		header, order string
@@ -276,7 +276,7 @@ func (v visitor) sorts(t *testing.T) {
 	}
 }
 
-func (v visitor) follows(t *testing.T) {
+func (v visitor) testLinks(t *testing.T) {
 	v.Expect(".case[open]", "e.id")
 	v.press("#case-1 > summary")
 	v.Expect(".graph", `e.closest(".case").id`, "case-1")
@@ -298,7 +298,7 @@ func (v visitor) follows(t *testing.T) {
 	v.Expect("#case-3:target > summary", uncovered, "true")
 
 	v.fill("#amount", "1e5") // case 1 reaches this amount only with the payment between its alerts
-	v.sees(t, "1 3", "big", ibanID, markupID)
+	v.expectVisible(t, "1 3", "big", ibanID, markupID)
 	v.press("#table [href='#case-1']")
 	v.Expect("#case-1[open]:target > summary", uncovered, "true")
 }
@@ -328,11 +328,11 @@ func TestBrowser(t *testing.T) {
 	open := func(t *testing.T, medium, scheme string, scripts bool) visitor {
 		t.Helper()
 		v := visitor{Tab: browser.Open(t, html, emulate(medium, scheme, scripts)), t: t}
-		v.seesAll(t)
+		v.expectAllVisible(t)
 		return v
 	}
 	for name, task := range map[string]func(visitor, *testing.T){
-		"filters": visitor.filters, "sorting": visitor.sorts, "links": visitor.follows,
+		"filters": visitor.testFilters, "sorting": visitor.testSorting, "links": visitor.testLinks,
 	} {
 		for device, keyboard := range map[string]bool{"mouse": false, "keyboard": true} {
 			t.Run(name+" by "+device, func(t *testing.T) {

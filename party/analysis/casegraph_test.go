@@ -38,7 +38,7 @@ func TestGraphOfAHub(t *testing.T) {
 	}
 }
 
-func TestGraphsHaveWhomToAsk(t *testing.T) {
+func TestGraphsShowAccountsToAskAbout(t *testing.T) {
 	r, asked := randomResult(t, bothMethods[1], 400), 0
 	r.Limits.Alerts = 10
 	for _, c := range r.views(1) {

@@ -19,7 +19,7 @@ import (
 )
 
 // monthlyResult returns a result for the period covers, in which ids are ranked in the order given.
-func monthly(t *testing.T, covers string, ids ...string) *Result {
+func monthlyResult(t *testing.T, covers string, ids ...string) *Result {
 	t.Helper()
 	var accounts string
 	var scores []ledger.Score
@@ -34,14 +34,14 @@ func monthly(t *testing.T, covers string, ids ...string) *Result {
 func TestFollow(t *testing.T) {
 	dir := t.TempDir()
 	for name, r := range map[string]*Result{
-		"z": monthly(t, "2026-09", "b"), "october": monthly(t, "2026-10", "nl91abna0417164300", "007", "b"),
-		"december": monthly(t, "2026-12", "b"), "quarter": monthly(t, "2026-Q1", "strange"),
+		"z": monthlyResult(t, "2026-09", "b"), "october": monthlyResult(t, "2026-10", "nl91abna0417164300", "007", "b"),
+		"december": monthlyResult(t, "2026-12", "b"), "quarter": monthlyResult(t, "2026-Q1", "strange"),
 	} {
 		if err := r.Write(filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r := monthly(t, "2026-11", "b", "NL91ABNA0417164300", "007")
+	r := monthlyResult(t, "2026-11", "b", "NL91ABNA0417164300", "007")
 	found := r.FindPrevious(dir)
 	if err := r.Follow(found); err != nil || found != filepath.Join(dir, "october") {
 		t.Fatal(found, err)
@@ -53,29 +53,29 @@ func TestFollow(t *testing.T) {
 	if fmt.Sprint(got) != "[new/3 repeated/1 /2]" { // IBANs match despite case, which may vary by protocol
 		t.Error(got)
 	}
-	for name, r := range map[string]*Result{"december": r, "quarter": r, "october": monthly(t, "2026-11", "b", "7")} {
+	for name, r := range map[string]*Result{"december": r, "quarter": r, "october": monthlyResult(t, "2026-11", "b", "7")} {
 		if r.Follow(filepath.Join(dir, name)) == nil {
 			t.Errorf("%s is accepted, though it is later, has other accounts, or has leading zeros that were lost", name)
 		}
 	}
-	if found := monthly(t, "2026-Q4", "b").FindPrevious(dir); found != "" {
+	if found := monthlyResult(t, "2026-Q4", "b").FindPrevious(dir); found != "" {
 		t.Errorf("a run without a month follows %s", found)
 	}
 }
 
 // If a month has several runs, FindPrevious picks the one that --month selects, regardless of
 // session names.
-func TestPreviousIsTheCurrentRun(t *testing.T) {
+func TestFindPreviousPicksCurrentRunOfMonth(t *testing.T) {
 	dir := t.TempDir()
 	for session, maxRuns := range map[string]string{"run-2026-10-old": "1", "run-2026-10-fixed": "2"} {
-		r := monthly(t, "2026-10", "b")
+		r := monthlyResult(t, "2026-10", "b")
 		r.Run.Session = session
 		r.Run.Parameters["max_runs"] = maxRuns
 		if err := r.Write(filepath.Join(dir, session)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r := monthly(t, "2026-11", "b")
+	r := monthlyResult(t, "2026-11", "b")
 	_, current, err := (&config.Party{Name: r.Run.Bank, Data: "data", Scores: dir}).Results("2026-10")
 	if found := r.FindPrevious(dir); err != nil || found != current || filepath.Base(found) != "run-2026-10-fixed" {
 		t.Errorf("%s and %s: %v", found, current, err)
@@ -144,7 +144,7 @@ func TestNoteOnSums(t *testing.T) {
 
 // When a ring has more mules than the alert limit, the surplus mules must not make their common
 // payer look like an ordinary employer.
-func TestRingPastTheLimit(t *testing.T) {
+func TestRingLargerThanAlertLimit(t *testing.T) {
 	var accounts, payments string
 	var scores []ledger.Score
 	for i := range 100 {
@@ -167,7 +167,7 @@ func TestRingPastTheLimit(t *testing.T) {
 // and two accounts at charlie.
 func TestExampleCase(t *testing.T) {
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
-		list := example(t, config.Parameters{Method: method}).Cases()
+		list := exampleResult(t, config.Parameters{Method: method}).Cases()
 		const want = "[{alice true [NL-ALICE-0017]} {charlie true [NL-CHARLIE-0012 NL-CHARLIE-0029]}]"
 		if len(list) != 1 {
 			t.Fatalf("%s: %d cases", method, len(list))

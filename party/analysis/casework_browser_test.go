@@ -51,13 +51,13 @@ acc41,there,acc4,here,70000,2026-11-04
 
 // expectCases checks that the visible cases are headed by the given space-separated accounts, in
 // order.
-func (v visitor) lists(accounts string) {
+func (v visitor) expectCases(accounts string) {
 	v.t.Helper()
 	v.Expect(".case .heading b", innerText, strings.Fields(accounts)...)
 }
 
 // expectPrinted checks that the printed page mentions exactly the given accounts.
-func (v visitor) prints(accounts string) {
+func (v visitor) expectPrinted(accounts string) {
 	v.t.Helper()
 	found := slices.Sorted(slices.Values(regexp.MustCompile(`acc\d+`).FindAllString(v.Printed(), -1)))
 	if got := strings.Join(slices.Compact(found), " "); got != accounts {
@@ -70,7 +70,7 @@ func (v visitor) search(text string) {
 	v.fill("#search", text)
 }
 
-func (v visitor) warnsOfLeaving(want string) {
+func (v visitor) expectUnloadWarning(want string) {
 	v.t.Helper()
 	v.Expect("body", `!dispatchEvent(new Event("beforeunload", {cancelable: true}))`, want)
 }
@@ -104,11 +104,11 @@ func TestCaseworkInBrowser(t *testing.T) {
 
 	t.Run("a filtered page prints only matches", func(t *testing.T) {
 		v := open(t)
-		v.prints("acc1 acc11 acc12 acc2 acc21 acc22 acc3 acc31 acc4 acc41 acc5")
+		v.expectPrinted("acc1 acc11 acc12 acc2 acc21 acc22 acc3 acc31 acc4 acc41 acc5")
 		v.search("acc2")
-		v.prints("acc2 acc21 acc22")
+		v.expectPrinted("acc2 acc21 acc22")
 		v.search("acc5") // acc5 does not belong to any case
-		v.prints("acc5")
+		v.expectPrinted("acc5")
 	})
 	t.Run("a case prints alone", func(t *testing.T) {
 		v := open(t)
@@ -120,13 +120,13 @@ func TestCaseworkInBrowser(t *testing.T) {
 		// Simulate the change event that fires late when a filter field loses focus.
 		v.Values("body", `e.querySelector("#filters").dispatchEvent(new Event("change"))`)
 		v.Expect("body", "e.dataset.printed", "true")
-		v.prints("acc1 acc11 acc12")
-		v.lists("acc1")
+		v.expectPrinted("acc1 acc11 acc12")
+		v.expectCases("acc1")
 		v.Expect("#reported-earlier", "e.id")
 		v.Click(first + ".back")
-		v.lists(all)
+		v.expectCases(all)
 		v.Click(second + "button.reported")
-		v.warnsOfLeaving("false")
+		v.expectUnloadWarning("false")
 	})
 	t.Run("dates and amounts are found", func(t *testing.T) {
 		v := open(t)
@@ -135,11 +135,11 @@ func TestCaseworkInBrowser(t *testing.T) {
 			"2026-11": all, "(1[": "", "16531.2": "acc1", "2026-11-2": "acc2",
 		} {
 			v.search(text)
-			v.lists(want)
+			v.expectCases(want)
 		}
 		v.search("acc1")
 		v.Click("#reported-earlier a") // links to a case that the search has hidden
-		v.lists(all)
+		v.expectCases(all)
 	})
 	t.Run("open cases are sorted before decided ones", func(t *testing.T) {
 		v := open(t)
@@ -148,26 +148,26 @@ func TestCaseworkInBrowser(t *testing.T) {
 			{"rank", all},
 		} {
 			v.Values("#order", `(e.value = "`+step[0]+`", e.dispatchEvent(new Event("change")))`)
-			v.lists(step[1])
+			v.expectCases(step[1])
 		}
 	})
 	t.Run("decisions", func(t *testing.T) {
 		v := open(t)
 		v.keyboard = true
-		v.warnsOfLeaving("false")
+		v.expectUnloadWarning("false")
 		v.press(first + "summary")
 		v.press(first + "button.cleared")
 		v.press(first + "button.reported")
 		v.Expect("[aria-pressed=true]", "e.textContent", "reported")
-		v.warnsOfLeaving("true")
+		v.expectUnloadWarning("true")
 		v.Click("#copy")
-		v.warnsOfLeaving("false")
+		v.expectUnloadWarning("false")
 
 		v.Click(third + "summary")
 		v.Click(third + "button.cleared")
-		v.warnsOfLeaving("true")
+		v.expectUnloadWarning("true")
 		lines := v.download("outcomes-here-2026-11.csv")
-		v.warnsOfLeaving("false")
+		v.expectUnloadWarning("false")
 		if lines != "acc1,reported,2026-11-09\n'=acc3,cleared,2026-11-03\n" {
 			t.Errorf("the lines are %q", lines)
 		}

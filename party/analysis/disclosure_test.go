@@ -7,7 +7,7 @@ import (
 	"riskprop/schema"
 )
 
-func TestMarksReported(t *testing.T) {
+func TestRevealsReported(t *testing.T) {
 	for name, c := range map[string]struct {
 		scores   []float64
 		reported int // number of leading accounts labelled as reported
@@ -38,7 +38,7 @@ func TestMarksReported(t *testing.T) {
 	}
 }
 
-func TestWarningOfMarkedReports(t *testing.T) {
+func TestWarningWhenScoresRevealReports(t *testing.T) {
 	marked := ledger.Account{ID: "a", Score: 1}
 	hidden, barely := ledger.Account{ID: "a", Score: 0.1}.Raised(1), ledger.Account{ID: "a", Score: 0.9}.Raised(1)
 	for _, c := range []struct {

@@ -16,16 +16,16 @@ import (
 
 // testBank simulates a bank's monthly runs. Its account ids are single letters, and its default
 // capacity is two alerts.
-type pilot struct {
+type testBank struct {
 	*testing.T
 	dir, labels string
 	capacity    int
-	exactly     int // number of open alerts, as set by report --alerts
+	alertLimit  int // number of open alerts, as set by report --alerts
 }
 
-func newPilot(t *testing.T) *pilot { return &pilot{T: t, dir: t.TempDir(), capacity: 2} }
+func newTestBank(t *testing.T) *testBank { return &testBank{T: t, dir: t.TempDir(), capacity: 2} }
 
-func (p *pilot) check(err error) {
+func (p *testBank) check(err error) {
 	p.Helper()
 	if err != nil {
 		p.Fatal(err)
@@ -34,7 +34,7 @@ func (p *pilot) check(err error) {
 
 // run builds a result and writes it to folder, as a party would. joint and local list the accounts
 // in rank order with and without the other banks.
-func (p *pilot) run(folder, joint, local string, previous ...string) *Result {
+func (p *testBank) run(folder, joint, local string, previous ...string) *Result {
 	var accounts string
 	var scores []ledger.Score
 	for i, id := range strings.Split(local, "") {
@@ -51,7 +51,7 @@ func (p *pilot) run(folder, joint, local string, previous ...string) *Result {
 	r := newResult(run, l, scores)
 	text := "id,label,date\n" + strings.Join(strings.Fields(p.labels), "\n") + "\n"
 	r.Labels = ledger.ReadJournal(ledger.File{Data: []byte(text)}, ledger.JournalFormat{}).Labels(l)
-	r.Limits = Limits{Capacity: p.capacity, Alerts: p.exactly}
+	r.Limits = Limits{Capacity: p.capacity, Alerts: p.alertLimit}
 	for _, dir := range previous {
 		p.check(r.Follow(filepath.Join(p.dir, dir)))
 	}
@@ -64,7 +64,7 @@ func (p *pilot) run(folder, joint, local string, previous ...string) *Result {
 // want checks r.Earned against rows: one per month, then the total. A row such as "010 100 001"
 // counts the alerts found by both rankings, the joint one only and the local one only. Each group's
 // digits are reported, cleared and pending.
-func (p *pilot) want(r *Result, rows ...string) {
+func (p *testBank) want(r *Result, rows ...string) {
 	p.Helper()
 	digits := strings.NewReplacer("} {", " ", "{", "", "}", "", " ", "")
 	var got []string
@@ -83,7 +83,7 @@ func (p *pilot) want(r *Result, rows ...string) {
 
 // wantOpenCases checks r's open cases. In want, each is an account id, followed by the date of any
 // earlier clearance, and by "*" if only the local ranking found it.
-func (p *pilot) wantWork(r *Result, want string) {
+func (p *testBank) wantOpenCases(r *Result, want string) {
 	p.Helper()
 	var got []string
 	for _, c := range r.OpenCases() {
@@ -95,7 +95,7 @@ func (p *pilot) wantWork(r *Result, want string) {
 	}
 }
 
-func (p *pilot) file(name string) []byte {
+func (p *testBank) file(name string) []byte {
 	text, err := os.ReadFile(filepath.Join(p.dir, name))
 	p.check(err)
 	return text
@@ -107,10 +107,10 @@ func jointOnly(r *Result) int {
 	return r.Earned().Total.JointOnly.Sum()
 }
 
-func TestFrozenAlertsStay(t *testing.T) {
-	p := newPilot(t)
+func TestFrozenAlertsDoNotChange(t *testing.T) {
+	p := newTestBank(t)
 	p.labels = "k,SAR,2026-01"
-	p.wantWork(p.run("run-2026-01", "kabdc", "kacdb"), "a b c*")
+	p.wantOpenCases(p.run("run-2026-01", "kabdc", "kacdb"), "a b c*")
 	first := p.file("run-2026-01/alerts.json")
 	p.labels += " b,SAR d,SAR a,cleared"
 	for _, p.capacity = range []int{1, 4} {
@@ -122,7 +122,7 @@ func TestFrozenAlertsStay(t *testing.T) {
 }
 
 func TestEarnedOverMonths(t *testing.T) {
-	p := newPilot(t)
+	p := newTestBank(t)
 	p.run("run-2026-01", "abcd", "cdab")
 	p.run("run-2026-02", "abcd", "adbc")
 	p.run("local/2026-03", "abcd", "abcd")
@@ -134,9 +134,9 @@ func TestEarnedOverMonths(t *testing.T) {
 
 // Local-only alerts are listed last, so they tend to be decided a month late. The delay alone must
 // not change which group gets credit for them.
-func TestWaitingChangesNoGroup(t *testing.T) {
+func TestLateDecisionKeepsAlertGroup(t *testing.T) {
 	for date, total := range map[string]string{"2026-01": "000 100 100", "": "000 100 100", "2026-02": "100 100 000"} {
-		p := newPilot(t)
+		p := newTestBank(t)
 		p.capacity = 1
 		p.run("run-2026-01", "ab", "ba")
 		p.labels = "a,SAR,2026-01"
@@ -147,21 +147,21 @@ func TestWaitingChangesNoGroup(t *testing.T) {
 }
 
 func TestLocalOnlyAlertsMoveUp(t *testing.T) {
-	p := newPilot(t)
-	p.wantWork(p.run("run-2026-01", "abxcd", "cdxab"), "a b c* d*")
+	p := newTestBank(t)
+	p.wantOpenCases(p.run("run-2026-01", "abxcd", "cdxab"), "a b c* d*")
 	p.capacity = 1
-	p.wantWork(p.run("run-2026-01", "abxcd", "cdxab"), "a c*")
+	p.wantOpenCases(p.run("run-2026-01", "abxcd", "cdxab"), "a c*")
 	p.labels = "a,SAR c,cleared"
-	p.wantWork(p.run("run-2026-01", "abxcd", "cdxab"), "b d*")
+	p.wantOpenCases(p.run("run-2026-01", "abxcd", "cdxab"), "b d*")
 }
 
-func TestNothingComesOnTopOfAlerts(t *testing.T) {
-	p := newPilot(t)
+func TestExplicitAlertLimitIsNotExceeded(t *testing.T) {
+	p := newTestBank(t)
 	p.labels = "k,cleared,2025-12-03"
-	p.wantWork(p.run("run-2026-01", "kabc", "kacb"), "k2025-12-03 a b c*")
-	p.exactly = 2
+	p.wantOpenCases(p.run("run-2026-01", "kabc", "kacb"), "k2025-12-03 a b c*")
+	p.alertLimit = 2
 	r := p.run("run-2026-01", "kabc", "kacb")
-	p.wantWork(r, "a b")
+	p.wantOpenCases(r, "a b")
 	if got := r.earnedView().Unlisted; !slices.Equal(got, []string{"c"}) {
 		t.Errorf("the page names %q", got)
 	}
@@ -184,7 +184,7 @@ func TestEarnedOutcomes(t *testing.T) {
 		{"a,cleared,2026-01 a,open,2026-03", "", "001"},
 		{"a,SAR,2025-12 a,cleared,2026-01 a,open,2026-03", "a,cleared", "010"},
 	} {
-		p := newPilot(t)
+		p := newTestBank(t)
 		p.labels = c.before
 		p.run("run-2026-03", "a", "a")
 		p.labels += " " + c.after
@@ -193,7 +193,7 @@ func TestEarnedOutcomes(t *testing.T) {
 }
 
 func TestEarnedOfRepeatedMonth(t *testing.T) {
-	p := newPilot(t)
+	p := newTestBank(t)
 	p.run("z-2026-01", "abcd", "acbd")
 	p.labels = "b,SAR"
 	p.run("run-2026-01", "badc", "badc")
@@ -202,8 +202,8 @@ func TestEarnedOfRepeatedMonth(t *testing.T) {
 	p.want(p.run("local/2026-02", "x", "x"), "101 100 000", stateLocal, "101 100 000")
 }
 
-func TestEarnedNeverGuesses(t *testing.T) {
-	p := newPilot(t)
+func TestEarnedWithDamagedOrMissingFiles(t *testing.T) {
+	p := newTestBank(t)
 	p.run("run-2026-01", "a", "a")
 	for _, name := range []string{"run-2026-01/alerts.json", "run-2026-01/run.json"} {
 		good := p.file(name)
@@ -222,7 +222,7 @@ func TestEarnedNeverGuesses(t *testing.T) {
 }
 
 func TestEarnedFollowsPreviousRuns(t *testing.T) {
-	p := newPilot(t)
+	p := newTestBank(t)
 	p.run("jan/here", "a", "a")
 	p.run("feb/here", "ab", "ab", "jan/here")
 	p.want(p.run("mar/here", "abc", "acb", "feb/here"), "001 000 000", "002 000 000", "001 001 001", "002 000 001")
@@ -231,8 +231,8 @@ func TestEarnedFollowsPreviousRuns(t *testing.T) {
 	}
 }
 
-func TestTiesAreNoDifference(t *testing.T) {
-	r := thirty(t, func(int) ledger.Score { return ledger.Score{Initial: 0.2, Final: 0.2} })
+func TestTiesYieldNoJointOnlyAlerts(t *testing.T) {
+	r := thirtyAccounts(t, func(int) ledger.Score { return ledger.Score{Initial: 0.2, Final: 0.2} })
 	r.Limits.MinTurnover = new(0.0)
 	if jointOnly(r) != 0 || r.Earned().Total.Both.Pending != 10 {
 		t.Errorf("%+v", r.Earned().Total)
@@ -256,18 +256,18 @@ func TestClearedEarlier(t *testing.T) {
 		{"b,cleared,2026-01", "b,SAR", "a c"},
 	} {
 		for _, first := range []string{"run-2026-03", "local/2026-03"} {
-			p := newPilot(t)
+			p := newTestBank(t)
 			p.labels = c.before + " x,SAR,2026-01 y,SAR,2026-01 d,cleared,2026-01"
 			p.run(first, "xyabcd", "xyabcd")
 			p.labels += " " + c.after
-			p.wantWork(p.run("local/2026-03", "xyabcd", "yxabcd"), c.want) // corrected data swaps x and y
-			p.wantWork(p.run("run-2026-03", "xyabcd", "xyabcd"), c.want)
+			p.wantOpenCases(p.run("local/2026-03", "xyabcd", "yxabcd"), c.want) // corrected data swaps x and y
+			p.wantOpenCases(p.run("run-2026-03", "xyabcd", "xyabcd"), c.want)
 		}
 	}
 }
 
-func TestSmallCountsAreChance(t *testing.T) {
-	p := newPilot(t)
+func TestSmallCountsAreAttributedToChance(t *testing.T) {
+	p := newTestBank(t)
 	p.capacity = 6
 	p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef")
 	p.labels = "a,SAR b,SAR c,SAR d,SAR e,SAR f,SAR"

@@ -15,20 +15,20 @@ import (
 	"riskprop/party/ledger"
 )
 
-func TestCasesAreTrueOfThePayments(t *testing.T) {
+func TestCasesMatchPayments(t *testing.T) {
 	t.Parallel()
-	things := []string{"own funds", "cash", "unnamed accounts", "one account", "a single name", "some accounts",
+	required := []string{"own funds", "cash", "unnamed accounts", "one account", "a single name", "some accounts",
 		"all accounts", "many banks", "others", "payments between them", "shared payer", "shared payee",
 		"shared go-between", "shared contact", "more left", "no more left", "link to another case", "link within a case",
 		"link to a reported customer that is no alert", "withheld alert", "closed alert", "lead"}
-	eachTrial(t, 42, things, func(t *testing.T, x trial) {
+	eachTrial(t, 42, required, func(t *testing.T, x trial) {
 		if x.random.IntN(3) == 0 {
 			x.Limits = analysis.Limits{Alerts: 1 + x.random.IntN(15), Ask: x.random.IntN(9), MinTurnover: new(0.0)}
 		}
 		out := publish(t, x.Result)
 		var open, in, paid float64
 		for _, c := range x.Cases() {
-			f := x.file(t, out, c)
+			f := x.newCaseFile(t, out, c)
 			f.checkHeading(t)
 			f.checkMoney(t)
 			f.checkGrouping(t)
@@ -58,7 +58,7 @@ type caseFile struct {
 	in, within, out bookings
 }
 
-func (x trial) file(t *testing.T, out published, c analysis.Case) caseFile {
+func (x trial) newCaseFile(t *testing.T, out published, c analysis.Case) caseFile {
 	t.Helper()
 	nodes := out.page.find("#" + c.Reference)
 	if len(nodes) != 1 {
@@ -86,7 +86,7 @@ func (f caseFile) checkHeading(t *testing.T) {
 	f.checkSide(t, from, "own funds", f.in)
 	f.checkSide(t, to, "cash", f.out.reversed())
 	first, more, _ := strings.Cut(strings.TrimSuffix(through, " more"), " and ")
-	if !f.alerts[customer(first)] || !states(more, float64(len(f.alerts)-1)) {
+	if !f.alerts[customer(first)] || !matchesFigure(more, float64(len(f.alerts)-1)) {
 		t.Errorf("%s: %q stands for %v", f.name, through, f.alerts)
 	}
 	summary := f.node.find("summary")[0]
@@ -124,7 +124,7 @@ func (f caseFile) checkSide(t *testing.T, text, cash string, rows bookings) {
 		rest = rest[len(m[0]):]
 		switch share := m[5]; {
 		case m[1] != "":
-			if unnamed[m[1]] == 0 || (share != "" && !states(share, unnamed[m[1]]/total)) {
+			if unnamed[m[1]] == 0 || (share != "" && !matchesFigure(share, unnamed[m[1]]/total)) {
 				t.Errorf("%s: %s has %v of %v", where, m[1], unnamed[m[1]], total)
 			}
 			delete(unnamed, m[1])
@@ -139,13 +139,13 @@ func (f caseFile) checkSide(t *testing.T, text, cash string, rows bookings) {
 				t.Fatalf("%s: no accounts fit %q; the shares are %v", where, m[0], payers)
 			}
 			maps.DeleteFunc(payers, func(e ledger.Endpoint, _ float64) bool { return slices.Contains(group, e) })
-			for thing, seen := range map[string]bool{
+			for situation, seen := range map[string]bool{
 				"one account": len(group) == 1 && share != "", "a single name": len(group) == 1 && m[0] == text,
 				"some accounts": len(group) > 1 && share != "", "all accounts": len(group) > 1 && share == "",
 				"many banks": strings.HasSuffix(m[4], " banks"),
 			} {
 				if seen {
-					f.seen[thing]++
+					f.seen[situation]++
 				}
 			}
 		}
@@ -167,7 +167,7 @@ func findGroup(shares map[ledger.Endpoint]float64, who, banks, share string) []l
 		}
 		named := (len(group) == 1 && who == group[0].ID) || who == fmt.Sprint(len(group), " accounts")
 		placed := banks == strings.Join(slices.Sorted(maps.Keys(at)), " and ") || banks == fmt.Sprint(len(at), " banks")
-		return named && placed && (share == "" || (states(share, sum) && sum >= 0.5-1e-9))
+		return named && placed && (share == "" || (matchesFigure(share, sum) && sum >= 0.5-1e-9))
 	}
 	all := slices.SortedFunc(maps.Keys(shares), ledger.Endpoint.Compare)
 	groups := [][]ledger.Endpoint{all}
@@ -193,7 +193,7 @@ var (
 	moreLeft = regexp.MustCompile(`Money out exceeds money in by (\S+)\.`)
 )
 
-func captured(pattern *regexp.Regexp, text string) string {
+func firstSubmatch(pattern *regexp.Regexp, text string) string {
 	if m := pattern.FindStringSubmatch(text); m != nil {
 		return m[1]
 	}
@@ -210,21 +210,21 @@ func (f caseFile) checkMoney(t *testing.T) {
 	for i, rows := range []bookings{f.in, f.in.from(cashDesk), f.within, f.out, f.out.to(cashDesk)} {
 		wantFigure(t, f.name+", "+text, m[1+i], rows.sum())
 	}
-	excess, thing := 0.0, "no more left"
+	excess, situation := 0.0, "no more left"
 	if f.out.sum() > 1.25*f.in.sum() {
-		excess, thing = f.out.sum()-f.in.sum(), "more left"
+		excess, situation = f.out.sum()-f.in.sum(), "more left"
 	}
-	f.seen[thing]++
+	f.seen[situation]++
 	for _, text := range []string{text, f.Reason} {
-		figure := captured(moreLeft, text)
-		if (figure == "") != (excess == 0) || !states(figure, excess) {
+		figure := firstSubmatch(moreLeft, text)
+		if (figure == "") != (excess == 0) || !matchesFigure(figure, excess) {
 			t.Errorf("%s: %v in and %v out, and %q", f.name, f.in.sum(), f.out.sum(), text)
 		}
 	}
 }
 
 // A case mentions excess outflow only above 25 % of the inflow.
-func TestMoreLeftThanCameIn(t *testing.T) {
+func TestMoneyOutExceedsMoneyIn(t *testing.T) {
 	t.Parallel()
 	for paid, want := range map[float64]string{800: "", 1250: "", 1250.25: "250", 13_000: "12,000"} {
 		b := newBooks()
@@ -232,7 +232,7 @@ func TestMoreLeftThanCameIn(t *testing.T) {
 		b.pay(cashDesk, customer("a"), 400)
 		b.pay(nameless, customer("a"), 600)
 		b.pay(customer("a"), cashDesk, paid)
-		if got := captured(moreLeft, b.alone(t).Cases()[0].Reason); got != want {
+		if got := firstSubmatch(moreLeft, b.alone(t).Cases()[0].Reason); got != want {
 			t.Errorf("1000 in and %v out: %q more, want %q", paid, got, want)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // outlierBooks returns a bank whose account m is an outlier in four behaviours.
-func standingOut() *books {
+func outlierBooks() *books {
 	b := newBooks()
 	for i := range 4 { // too few customers for any behaviour to be flagged as unusual
 		c := customer(fmt.Sprint("c", i))
@@ -75,7 +75,7 @@ func TestChoiceAndOrderOfFacts(t *testing.T) {
 		for line := range strings.FieldsSeq(c.lines) {
 			text += "m," + line + ",1\n"
 		}
-		r := withReasons(t, standingOut(), text)
+		r := withReasons(t, outlierBooks(), text)
 		if got := statedBehaviours(r, "m"); got != c.want || len(r.Warnings()) > 0 {
 			t.Errorf("%s: %q, want %q; warnings %q", c.name, got, c.want, r.Warnings())
 		}
@@ -87,7 +87,7 @@ func TestChoiceAndOrderOfFacts(t *testing.T) {
 func TestFactsOfSchemes(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
-	b.clock = "date"
+	b.timeColumn = "date"
 	pay := func(from, to ledger.Endpoint, amount, day float64) {
 		b.rows = append(b.rows, booking{from: from, to: to, amount: amount, count: 1, day: day})
 	}
@@ -129,7 +129,7 @@ func TestFactsOfSchemes(t *testing.T) {
 // largest payment nor the highest score.
 func TestStrongestNeighbourIsNamed(t *testing.T) {
 	t.Parallel()
-	b := standingOut()
+	b := outlierBooks()
 	for id, n := range map[string]struct{ score, paid float64 }{
 		"large": {0.3, 9000}, "risky": {1, 2000}, "strong": {0.8, 8000},
 	} {
@@ -144,9 +144,9 @@ func TestStrongestNeighbourIsNamed(t *testing.T) {
 
 // An amount that is negligible relative to the account's turnover is not given as a reason, however
 // unusual it is.
-func TestTrivialFactIsPassedOver(t *testing.T) {
+func TestTrivialFactIsSkipped(t *testing.T) {
 	t.Parallel()
-	b := standingOut()
+	b := outlierBooks()
 	b.pay(elsewhere("x"), customer("m"), 1_000_000)
 	r := withReasons(t, b, reasonsHeader+"m,0.8,cash,high,2\nm,0.8,in_sum,high,1\n")
 	if got := statedBehaviours(r, "m"); got != "in_sum" {
@@ -183,7 +183,7 @@ func TestNegativeRiskNamesNoNeighbour(t *testing.T) {
 func TestTypicalShareWithSomeDates(t *testing.T) {
 	t.Parallel()
 	b := newBooks()
-	b.clock = "date"
+	b.timeColumn = "date"
 	for id, day := range map[string]float64{"a": 1, "b": 1, "undated": math.NaN()} {
 		b.scores[id] = 0.8
 		b.rows = append(b.rows, booking{elsewhere("x"), customer(id), 100, 1, day, 1},
@@ -206,7 +206,7 @@ func TestDamagedReasons(t *testing.T) {
 		good + "m,0.8,in_sum\n" + good:  ":3:",
 		"id,score\nm,0.8\n":             ":",
 	} {
-		r := withReasons(t, standingOut(), text)
+		r := withReasons(t, outlierBooks(), text)
 		place = filepath.Join(r.Folder, config.ReasonsFile) + place
 		if warnings := r.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], place) {
 			t.Errorf("%q: the warnings %q lack %s", text, warnings, place)

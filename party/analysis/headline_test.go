@@ -17,7 +17,7 @@ import (
 	"riskprop/schema"
 )
 
-const raised = "gets its score mainly via other banks: "
+const raisedPrefix = "gets its score mainly via other banks: "
 
 var outsideEmployer = ledger.Endpoint{Bank: "far", ID: "payroll"}
 
@@ -52,7 +52,7 @@ func (b *books) withPeer(t *testing.T, method, risky string) *analysis.Result {
 	return analysis.Joint(m, consortium, l, joint.Matching, joint.Scores)
 }
 
-func TestSalaryIsNoHeadline(t *testing.T) {
+func TestHeadlineDoesNotBlameSalary(t *testing.T) {
 	t.Parallel()
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
 		for employer, aside := range map[ledger.Endpoint]string{
@@ -62,7 +62,7 @@ func TestSalaryIsNoHeadline(t *testing.T) {
 			b.pay(atPeer("x"), customer("c7"), 600)
 			r := b.withPeer(t, method, "x")
 			c := r.Cases()[0]
-			if c.Fact != raised+"received 600 from x at there"+aside || strings.Contains(c.Reason, "payroll") {
+			if c.Fact != raisedPrefix+"received 600 from x at there"+aside || strings.Contains(c.Reason, "payroll") {
 				t.Errorf("%s, %v: headline %q, reason %q", method, employer, c.Fact, c.Reason)
 			}
 			page := publish(t, r).page.find(".case")[0]
@@ -82,7 +82,7 @@ func TestHeadlineDoesNotGuess(t *testing.T) {
 	b.pay(atPeer("y"), customer("c7"), 9000)
 	for _, risky := range []string{"x", "y"} {
 		got := b.withPeer(t, schema.Flow, risky).Cases()[0].Fact
-		if want := raised + "received 600 from x at there and 9,000 from y at there"; got != want {
+		if want := raisedPrefix + "received 600 from x at there and 9,000 from y at there"; got != want {
 			t.Errorf("%s: %q, want %q", risky, got, want)
 		}
 	}
@@ -96,14 +96,14 @@ func TestHeadlineKeepsReportedCustomer(t *testing.T) {
 	b.pay(customer("c7"), customer("c1"), 500)
 	r := b.withPeer(t, schema.Flow, "x")
 	r.Labels.Outcomes = b.outcomes
-	if got := r.Cases()[0].Fact; got != raised+"received 600 from x at there; paid 500 to the reported customer c1" {
+	if got := r.Cases()[0].Fact; got != raisedPrefix+"received 600 from x at there; paid 500 to the reported customer c1" {
 		t.Error(got)
 	}
 }
 
 // A tiny payment must not displace the real source of risk from the headline, whether that is a
 // customer or a widely used account.
-func TestPettyPaymentIsNoHeadline(t *testing.T) {
+func TestHeadlineIgnoresTinyPayment(t *testing.T) {
 	t.Parallel()
 	b := salaried(atPeer("x"))
 	b.scores["next"] = 0
@@ -135,7 +135,7 @@ func TestGainNamesItsAlert(t *testing.T) {
 func TestScaledInitialScore(t *testing.T) {
 	t.Parallel()
 	for _, file := range []string{store.UnscaledFile, "other.csv"} {
-		r := standingOut().alone(t)
+		r := outlierBooks().alone(t)
 		r.Folder = t.TempDir()
 		putFile(t, r.Folder, file, nil)
 		if reason := r.Cases()[0].Reason; strings.Contains(reason, "after scaling") != (file == store.UnscaledFile) {
@@ -172,7 +172,7 @@ var (
 
 // checkSenders checks a sentence that lists the payments through which risk may have reached the
 // account.
-func (e explained) checkSenders(t *testing.T, where, text string) {
+func (e reasonChecker) checkSenders(t *testing.T, where, text string) {
 	t.Helper()
 	if strings.Contains(text, " far") {
 		t.Errorf("%s: a bank that is not a member sends no scores", where)

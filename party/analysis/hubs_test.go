@@ -39,8 +39,8 @@ func TestWhichCounterpartiesMakeAHub(t *testing.T) {
 
 func TestHubLimitScalesGAndItsParts(t *testing.T) {
 	const limit, all = 3, 1000
-	before := example(t, config.Parameters{Method: schema.Neighbourhood})
-	r := example(t, config.Parameters{Method: schema.Neighbourhood, HubLimit: limit})
+	before := exampleResult(t, config.Parameters{Method: schema.Neighbourhood})
+	r := exampleResult(t, config.Parameters{Method: schema.Neighbourhood, HubLimit: limit})
 	lowered := 0
 	for _, a := range r.Accounts {
 		was, _ := before.Find(a.ID)

@@ -62,7 +62,7 @@ func TestFilesDoNotDependOnProcessors(t *testing.T) {
 	}
 }
 
-func TestBaselinesAreThoseOfSeparateNetworks(t *testing.T) {
+func TestBaselinesMatchSeparateNetworks(t *testing.T) {
 	for _, rules := range bothMethods {
 		r := randomResult(t, rules, 50)
 		l, b := r.ledger, r.network.baselines

@@ -15,9 +15,9 @@ import (
 
 // With alert_share, unreleased accounts keep their local scores, with nothing attributed to other
 // banks.
-func TestClosedAccountsOweNothingToOthers(t *testing.T) {
+func TestClosedAccountsKeepLocalScores(t *testing.T) {
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
-		r := example(t, config.Parameters{Method: method, AlertShare: 0.1})
+		r := exampleResult(t, config.Parameters{Method: method, AlertShare: 0.1})
 		if r.Run.AlertShare != 0.1 || r.Run.Opened != 4 || r.Run.NotOpened() != 36 || jointOnly(r) > 4 {
 			t.Errorf("%+v", r.Run)
 		}
@@ -45,7 +45,7 @@ func TestClosedAccountsOweNothingToOthers(t *testing.T) {
 
 // min_sources can suppress a score of any rank, so the report and Explain mention it when set.
 func TestClosedAccountsNameMinSources(t *testing.T) {
-	r := example(t, config.Parameters{AlertShare: 0.1})
+	r := exampleResult(t, config.Parameters{AlertShare: 0.1})
 	closed := r.Accounts[slices.IndexFunc(r.Accounts, func(a Account) bool { return a.Local && a.Initial < 1 })]
 	for minimum, want := range map[string]bool{"0": false, "3": true} {
 		r.Run.Parameters["min_sources"] = minimum

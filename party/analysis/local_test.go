@@ -33,7 +33,7 @@ func TestLocalReason(t *testing.T) {
 }
 
 // FindPrevious ignores a local report, even one that has been moved in among the joint runs.
-func TestLocalIsNoPreviousRun(t *testing.T) {
+func TestFindPreviousIgnoresLocalReport(t *testing.T) {
 	earlier, later := sample(t, ""), sample(t, "")
 	dir := t.TempDir()
 	earlier.Run.Parameters["covers"] = "2026-01"

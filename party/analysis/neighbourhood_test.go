@@ -15,7 +15,7 @@ import (
 )
 
 // exampleResult returns bob's result for the built-in example, with all periods merged into one.
-func example(t *testing.T, p config.Parameters) *Result {
+func exampleResult(t *testing.T, p config.Parameters) *Result {
 	t.Helper()
 	names := []string{"alice", "bob", "charlie"}
 	var ledgers []*ledger.Ledger
@@ -37,7 +37,7 @@ func example(t *testing.T, p config.Parameters) *Result {
 
 // A score's components are non-negative and sum to the score. Local scores and ranks match a
 // separately computed baseline.
-func TestPartsInRange(t *testing.T) {
+func TestScoreComponentsInRange(t *testing.T) {
 	for name, p := range map[string]config.Parameters{
 		"noisy flow":    {Noise: 0.5},
 		"neighbourhood": {Method: schema.Neighbourhood},
@@ -45,7 +45,7 @@ func TestPartsInRange(t *testing.T) {
 		"noisy":         {Method: schema.Neighbourhood, Noise: 0.5},
 		"a quarter":     {Method: schema.Neighbourhood, OpenShare: 0.25},
 	} {
-		r := example(t, p)
+		r := exampleResult(t, p)
 		baseline, below := Alone(r.ledger, r.Run.Banks, r.Run.Delta), 0
 		for _, a := range r.Accounts {
 			if min(a.Self, a.OwnBank, a.OtherBanks) < 0 || !(math.Abs(a.Self+a.OwnBank+a.OtherBanks-a.Final) <= 1e-13) {
@@ -73,7 +73,7 @@ func TestPartsInRange(t *testing.T) {
 // Accounts are ranked by priority, and the g and basis columns of the scores file survive a round
 // trip.
 func TestNeighbourhoodFile(t *testing.T) {
-	r := example(t, config.Parameters{Method: schema.Neighbourhood, Noise: 1, OpenShare: 0.5})
+	r := exampleResult(t, config.Parameters{Method: schema.Neighbourhood, Noise: 1, OpenShare: 0.5})
 	files := r.Files("")
 	want := strings.Replace(strings.Join(Columns(), ","), ",list,", ",list,g,priority,basis,", 1)
 	if header, _, _ := strings.Cut(string(content(t, files[0])), "\n"); header != want {
@@ -98,7 +98,7 @@ func TestNeighbourhoodFile(t *testing.T) {
 // starResult returns a result in which account id has two counterparties at its own bank and three
 // at others. Of the latter, x is both payer and payee, and the payment to z is unconfirmed. The
 // joint score of e is not released, and that of w is withheld.
-func star(t *testing.T, id string) *Result {
+func starResult(t *testing.T, id string) *Result {
 	t.Helper()
 	p := config.Parameters{Method: schema.Neighbourhood, Noise: 0.05, OpenShare: 0.75}
 	l := read(t, p.Rules(), id+",0.25,\nb,1,\ne,0,\nw,0.5,\n", strings.ReplaceAll("b,here,a,here,16,0,\na,here,w,here,1,0,\n"+
@@ -124,7 +124,7 @@ func star(t *testing.T, id string) *Result {
 // Counterparties includes payments in both directions. The contributions of the bank's own accounts
 // sum to the neighbourhood risk g computed without other banks.
 func TestCounterparties(t *testing.T) {
-	r := star(t, "a")
+	r := starResult(t, "a")
 	list := r.Counterparties("a", 10)
 	if want := (Counterparty{"account", "x", "there", 9, 4, 5, 5. / 16, false, nil}); len(list) != 5 || list[0] != want {
 		t.Fatalf("%+v", list)
@@ -144,7 +144,7 @@ func TestCounterparties(t *testing.T) {
 // The page's counts include both payment directions but only released scores. An account with just
 // the minimum score is not an alert, and no terms of the flow method appear.
 func TestNeighbourhoodReport(t *testing.T) {
-	r := star(t, "<b>a")
+	r := starResult(t, "<b>a")
 	pagetest.Check(t, r.html())
 	text := pagetest.Read(t, r.html()).Text
 	for _, want := range []string{"None 2 One 0 Two 1", "x there 9.00 4.00", "z yonder 4.00 unconfirmed", "σ = 0.05", "75 %", "<b>a"} {
@@ -163,8 +163,8 @@ func TestNeighbourhoodReport(t *testing.T) {
 }
 
 // Already reported accounts rank highest, but must not use up the limit on open alerts.
-func TestReportedAccountsAreNoAlerts(t *testing.T) {
-	r := example(t, config.Parameters{Method: schema.Neighbourhood})
+func TestReportedAccountsDoNotUseAlertLimit(t *testing.T) {
+	r := exampleResult(t, config.Parameters{Method: schema.Neighbourhood})
 	r.Labels.Outcomes, r.Limits = make(map[string]string), Limits{Alerts: 5, MinTurnover: new(0.0)}
 	for _, a := range r.Accounts[:12] {
 		r.Labels.Outcomes[a.ID] = ledger.Reported

@@ -170,15 +170,15 @@ func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 }
 
 // Every sentence in an account's reasons must match a known pattern and agree with the payments.
-func TestReasonsAreTrueOfThePayments(t *testing.T) {
+func TestReasonsMatchPayments(t *testing.T) {
 	t.Parallel()
-	things := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
+	required := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
 		"withheld", "not released", "added nothing", "raised rank", "raised score", "noise", "foreign account",
 		"several reported", "overtaken", "one sender", "several senders", "other behaviour"}
 	for _, s := range factSentences {
-		things = append(things, s.behaviour)
+		required = append(required, s.behaviour)
 	}
-	eachTrial(t, 70, things, func(t *testing.T, x trial) {
+	eachTrial(t, 70, required, func(t *testing.T, x trial) {
 		lines, figures := x.writeReasons(t), x.measure()
 		sorted := make(map[string][]float64)
 		for _, m := range figures {
@@ -198,13 +198,13 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 			}
 		}
 		for _, a := range x.Accounts {
-			explained{x, a, lines[a.ID], figures[a.ID], sorted}.check(t)
+			reasonChecker{x, a, lines[a.ID], figures[a.ID], sorted}.check(t)
 		}
 	})
 }
 
 // reasonChecker holds an account and the data that its reasons are checked against.
-type explained struct {
+type reasonChecker struct {
 	trial
 	account analysis.Account
 	lines   []reasonLine
@@ -226,7 +226,7 @@ var (
 		`others rose more: it fell from (\w+) to (\w+)))\.(?: (It .*))?$`)
 )
 
-func (e explained) check(t *testing.T) {
+func (e reasonChecker) check(t *testing.T) {
 	t.Helper()
 	list := e.Reasons(e.account)
 	where := fmt.Sprintf("%s, %q", e.account.ID, list)
@@ -278,26 +278,26 @@ func (e explained) check(t *testing.T) {
 }
 
 // timeOf returns the expected phrase for when rows took place, such as " on day 3".
-func (e explained) timeOf(rows ...booking) string {
+func (e reasonChecker) timeOf(rows ...booking) string {
 	var times []float64
 	for _, p := range rows {
-		if e.clock == "" {
+		if e.timeColumn == "" {
 			p.day = float64(p.period)
 		}
 		times = append(times, math.Floor(p.day))
 	}
 	word := func(at float64) string {
-		if e.clock == "date" {
+		if e.timeColumn == "date" {
 			return time.Date(2026, 10, 20+int(at), 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
 		}
-		return fmt.Sprint(cmp.Or(e.clock, "period"), " ", at)
+		return fmt.Sprint(cmp.Or(e.timeColumn, "period"), " ", at)
 	}
 	switch first, last := slices.Min(times), slices.Max(times); {
-	case math.IsNaN(first), e.clock == "" && e.Run.Periods == 1:
+	case math.IsNaN(first), e.timeColumn == "" && e.Run.Periods == 1:
 		return ""
 	case first < last:
 		return " between " + word(first) + " and " + word(last)
-	case e.clock == "":
+	case e.timeColumn == "":
 		return " in " + word(first)
 	default:
 		return " on " + word(first)
@@ -306,7 +306,7 @@ func (e explained) timeOf(rows ...booking) string {
 
 // citedBooking returns the account's booking that matches amount and whose counterparty and time
 // are described by words.
-func (e explained) cited(t *testing.T, where, amount, words string) booking {
+func (e reasonChecker) citedBooking(t *testing.T, where, amount, words string) booking {
 	t.Helper()
 	names := strings.NewReplacer(" at "+home, "", "N/A at far", "an unnamed account",
 		"from  at ", "from own funds", "to  at ", "in cash")
@@ -315,7 +315,7 @@ func (e explained) cited(t *testing.T, where, amount, words string) booking {
 		if p.to == customer(e.account.ID) {
 			leg = "from " + p.from.ID + " at " + p.from.Bank
 		}
-		if states(amount, p.amount) && words == names.Replace(leg)+e.timeOf(p) {
+		if matchesFigure(amount, p.amount) && words == names.Replace(leg)+e.timeOf(p) {
 			return p
 		}
 	}
@@ -324,13 +324,13 @@ func (e explained) cited(t *testing.T, where, amount, words string) booking {
 }
 
 // checkEnding checks the payments and dates cited at the end of a fact's sentence.
-func (e explained) checkEnding(t *testing.T, where, behaviour, figure, ending string) {
+func (e reasonChecker) checkEnding(t *testing.T, where, behaviour, figure, ending string) {
 	t.Helper()
 	rows, want := e.payments.with(customer(e.account.ID)), ""
 	switch behaviour {
 	case "quick", "passed", "quick_period":
 		m := exampleEnding.FindStringSubmatch(ending)
-		in, out := e.cited(t, where, m[1], m[2]), e.cited(t, where, m[3], m[4])
+		in, out := e.citedBooking(t, where, m[1], m[2]), e.citedBooking(t, where, m[3], m[4])
 		days := math.Floor(out.day) - math.Floor(in.day)
 		within := map[string]bool{"quick": days <= 2, "passed": days <= 7, "quick_period": in.period == out.period}
 		if days < 0 || !within[behaviour] {
@@ -338,7 +338,7 @@ func (e explained) checkEnding(t *testing.T, where, behaviour, figure, ending st
 		}
 		return
 	case "in_amount_max", "out_amount_max":
-		e.cited(t, where, figure, strings.TrimPrefix(ending, ", "))
+		e.citedBooking(t, where, figure, strings.TrimPrefix(ending, ", "))
 		return
 	case "own_funds":
 		want = e.instalments(t, ending, rows.from(cashDesk))
@@ -354,7 +354,7 @@ var instalmentsEnding = regexp.MustCompile(`, in (\d+) payments of (\S+)(?: to (
 
 // instalments checks the payment count and amounts at the end of a sentence about cash, and returns
 // the expected ending.
-func (e explained) instalments(t *testing.T, ending string, rows bookings) string {
+func (e reasonChecker) instalments(t *testing.T, ending string, rows bookings) string {
 	t.Helper()
 	m := instalmentsEnding.FindStringSubmatch(ending)
 	if m == nil {
@@ -368,7 +368,7 @@ func (e explained) instalments(t *testing.T, ending string, rows bookings) strin
 }
 
 // typical returns the lower median of behaviour over all accounts with payments.
-func (e explained) typical(behaviour string) float64 {
+func (e reasonChecker) typical(behaviour string) float64 {
 	values := e.sorted[behaviour]
 	if values == nil {
 		return math.NaN()
@@ -376,7 +376,7 @@ func (e explained) typical(behaviour string) float64 {
 	return values[(len(values)-1)/2]
 }
 
-func (e explained) checkFact(t *testing.T, where, text string) {
+func (e reasonChecker) checkFact(t *testing.T, where, text string) {
 	t.Helper()
 	at := slices.IndexFunc(factSentences, func(s factSentence) bool { return s.pattern.MatchString(text) })
 	if at < 0 {
@@ -393,7 +393,7 @@ func (e explained) checkFact(t *testing.T, where, text string) {
 		wantFigure(t, where+", money in", m[3], e.figures["in_sum"])
 	}
 	e.checkEnding(t, where, s.behaviour, m[2], m[len(m)-1])
-	if !(value >= 1.25*e.typical(s.behaviour) && value >= e.trivial(s.behaviour)) {
+	if !(value >= 1.25*e.typical(s.behaviour) && value >= e.minStated(s.behaviour)) {
 		t.Errorf("%s: the figure is %v, and the typical one %v", where, value, e.typical(s.behaviour))
 	}
 	if (m[1] == "It") != slices.Contains(e.lines, reasonLine{s.cause(), "high"}) {
@@ -413,7 +413,7 @@ func (e explained) checkFact(t *testing.T, where, text string) {
 }
 
 // minStated returns the smallest value of behaviour that the reasons may mention.
-func (e explained) trivial(behaviour string) float64 {
+func (e reasonChecker) minStated(behaviour string) float64 {
 	switch {
 	case regexp.MustCompile(`quick|passed`).MatchString(behaviour):
 		return 0.25
@@ -425,7 +425,7 @@ func (e explained) trivial(behaviour string) float64 {
 
 // checkDealings is like checkSums but also requires the total to be at least 0.5 % of the account's
 // turnover.
-func (e explained) checkDealings(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) {
+func (e reasonChecker) checkDealings(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) {
 	t.Helper()
 	if e.checkSums(t, where, received, paid, when, others...).sum() < e.account.Turnover()/200 {
 		t.Errorf("%s: the sum is petty", where)
@@ -434,7 +434,7 @@ func (e explained) checkDealings(t *testing.T, where, received, paid, when strin
 
 // checkSums checks the stated amounts and dates of the account's payments from and to others, and
 // returns those payments.
-func (e explained) checkSums(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) bookings {
+func (e reasonChecker) checkSums(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) bookings {
 	t.Helper()
 	self := customer(e.account.ID)
 	var rows bookings
@@ -455,7 +455,7 @@ func (e explained) checkSums(t *testing.T, where, received, paid, when string, o
 
 // shownScore returns the joint score of account id, or its local score if the joint one is
 // withheld.
-func (e explained) shownScore(id string) float64 {
+func (e reasonChecker) shownScore(id string) float64 {
 	a, _ := e.Find(id)
 	if a.Withheld {
 		a, _ = e.baseline.Find(id)
@@ -463,7 +463,7 @@ func (e explained) shownScore(id string) float64 {
 	return a.Final
 }
 
-func (e explained) checkNeighbour(t *testing.T, where string, m []string) {
+func (e reasonChecker) checkNeighbour(t *testing.T, where string, m []string) {
 	t.Helper()
 	id, score := m[3], m[4]
 	if score == "" {
@@ -495,39 +495,39 @@ func (e explained) checkNeighbour(t *testing.T, where string, m []string) {
 
 // checkOtherBanks checks the final sentence, which describes the other banks' effect, against the
 // local baseline.
-func (e explained) checkOtherBanks(t *testing.T, where, text string) {
+func (e reasonChecker) checkOtherBanks(t *testing.T, where, text string) {
 	t.Helper()
 	a := e.account
 	alone, _ := e.baseline.Find(a.ID)
 	rise := a.Final - alone.Final
 	m := raisedSentence.FindStringSubmatch(text)
-	var thing string
+	var situation string
 	var holds bool
 	switch {
 	case strings.HasPrefix(text, "Its joint score is withheld"):
-		thing, holds = "withheld", a.Withheld
+		situation, holds = "withheld", a.Withheld
 	case strings.HasPrefix(text, "Its joint score was not released"):
-		thing, holds = "not released", a.Local && math.Abs(rise) < 1e-8
+		situation, holds = "not released", a.Local && math.Abs(rise) < 1e-8
 	case strings.HasPrefix(text, "Its joint score is no higher"):
-		thing, holds = "added nothing", !a.Withheld && !a.Local && rise < 1e-4
+		situation, holds = "added nothing", !a.Withheld && !a.Local && rise < 1e-4
 		if a.Final > 0 { // accounts with a score of 0 share the last rank
-			holds = holds && strings.Contains(text, "fell below") == (e.placeAlone(alone) > a.Rank)
+			holds = holds && strings.Contains(text, "fell below") == (e.baselineRank(alone) > a.Rank)
 		}
 	case m == nil:
 		t.Fatalf("%s: %q is of no known kind", where, text)
 	case m[4] != "":
-		from, to := e.place(m[4]), e.place(m[5])
-		thing, holds = "overtaken", rise > 1e-9 && from == e.placeAlone(alone) && to == a.Rank && to > from
+		from, to := e.parseRank(m[4]), e.parseRank(m[5])
+		situation, holds = "overtaken", rise > 1e-9 && from == e.baselineRank(alone) && to == a.Rank && to > from
 	case m[2] == "":
-		thing, holds = "raised score", rise > 1e-9 && e.placeAlone(alone) == a.Rank
+		situation, holds = "raised score", rise > 1e-9 && e.baselineRank(alone) == a.Rank
 	default:
-		from, to := e.place(m[2]), e.place(m[3])
-		thing, holds = "raised rank", rise > 1e-9 && from == e.placeAlone(alone) && to == a.Rank && to < from
+		from, to := e.parseRank(m[2]), e.parseRank(m[3])
+		situation, holds = "raised rank", rise > 1e-9 && from == e.baselineRank(alone) && to == a.Rank && to < from
 	}
-	e.seen[thing]++
+	e.seen[situation]++
 	if !holds {
 		t.Errorf("%s: it has %+v and rank %d; alone %v and place %d",
-			where, a.Score, a.Rank, alone.Final, e.placeAlone(alone))
+			where, a.Score, a.Rank, alone.Final, e.baselineRank(alone))
 	}
 	if m == nil {
 		return
@@ -556,7 +556,7 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 }
 
 // parseRank converts an ordinal such as "2nd" or "last" to a rank.
-func (e explained) place(ordinal string) int {
+func (e reasonChecker) parseRank(ordinal string) int {
 	if ordinal == "last" {
 		return len(e.Accounts) - e.Run.Withheld
 	}
@@ -566,9 +566,9 @@ func (e explained) place(ordinal string) int {
 
 // baselineRank returns an account's rank in the baseline, ignoring accounts whose joint scores are
 // withheld. An account with no risk ranks last.
-func (e explained) placeAlone(alone analysis.Account) int {
+func (e reasonChecker) baselineRank(alone analysis.Account) int {
 	if alone.Final <= ledger.Rules(e.Run.Rules).Score(ledger.Account{}, 0).Final+1e-9 {
-		return e.place("last")
+		return e.parseRank("last")
 	}
 	place := 1
 	for _, other := range e.baseline.Accounts[:alone.Rank-1] {

@@ -19,7 +19,7 @@ var (
 
 // renderCases writes r's cases.csv. It returns the file's path and the --case arguments shown in
 // the HTML report.
-func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
+func renderCases(t *testing.T, r *analysis.Result) (path string, pasted []string) {
 	t.Helper()
 	files := requestTexts(t, r.ReportFiles(""))
 	for _, m := range pastedCase.FindAllStringSubmatch(files[analysis.ReportFile], -1) {
@@ -34,7 +34,7 @@ func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
 func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	var lasted, refused int
+	var accepted, refused int
 	for seed := range 4 {
 		random := rand.New(rand.NewPCG(57, uint64(seed)))
 		b := randomBooks(random, 60, "date", false)
@@ -42,7 +42,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 		for range 6 {
 			r := b.alone(t)
 			r.Limits = analysis.Limits{Alerts: 6 + random.IntN(3), Ask: 5 + random.IntN(4)}
-			path, pasted := rebuilt(t, r)
+			path, pasted := renderCases(t, r)
 			today := make(map[string]bool) // alert sets of current cases with accounts to ask about
 			for _, c := range r.Cases() {
 				set := make(map[string]bool)
@@ -69,7 +69,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 					refused++
 					continue
 				}
-				lasted++
+				accepted++
 				for _, m := range requestedAccount.FindAllStringSubmatch(fmt.Sprint(requestTexts(t, files)), -1) {
 					if m[2] == home && (!alerts[m[1]] || b.outcomes[m[1]] == ledger.Cleared) {
 						t.Errorf("seed %d: %s discloses %s", seed, name, m[1])
@@ -83,13 +83,13 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 			b.outcomes[c.Alerts[0].ID] = []string{ledger.Reported, ledger.Cleared, ""}[random.IntN(3)]
 		}
 	}
-	if lasted < 20 || refused < 20 {
-		t.Errorf("%d commands lasted, and %d were refused", lasted, refused)
+	if accepted < 20 || refused < 20 {
+		t.Errorf("%d commands lasted, and %d were refused", accepted, refused)
 	}
 }
 
 // twoCaseBooks returns bank data with two cases: {a, c} and {=b}. Some names need escaping in CSV.
-func chains() *books {
+func twoCaseBooks() *books {
 	b := newBooks()
 	b.scores = map[string]float64{"a": 1, "=b": 0.9, "c": 0.5}
 	for _, id := range b.ids() {
@@ -102,9 +102,9 @@ func chains() *books {
 
 func TestReferenceIsChecked(t *testing.T) {
 	t.Parallel()
-	r, small := chains().alone(t), chains().alone(t)
+	r, small := twoCaseBooks().alone(t), twoCaseBooks().alone(t)
 	small.Limits.Alerts = 1
-	path, pasted := rebuilt(t, r)
+	path, pasted := renderCases(t, r)
 	reference := r.Cases()[0].Reference
 	try := func(r *analysis.Result, name string) error {
 		_, _, err := r.RequestsFor(path, []string{name}, false)
@@ -123,7 +123,7 @@ func TestReferenceIsChecked(t *testing.T) {
 	if page := requestTexts(t, r.ReportFiles(""))[analysis.ReportFile]; !strings.Contains(page, `id="case-2"`) {
 		t.Error("the anchors of released pages are gone")
 	}
-	other, later := chains(), chains().alone(t)
+	other, later := twoCaseBooks(), twoCaseBooks().alone(t)
 	other.pay(elsewhere("x"), customer("c"), 1)
 	later.Run.Parameters = map[string]string{"covers": "2026-12"}
 	if try(other.alone(t), reference) == nil || try(later, reference) == nil {
@@ -145,7 +145,7 @@ func TestReferenceIsChecked(t *testing.T) {
 
 func TestMainPayerAndPayeeAreAskedAbout(t *testing.T) {
 	t.Parallel()
-	b := chains()
+	b := twoCaseBooks()
 	b.pay(elsewhere("second"), customer("=b"), 3000)
 	b.pay(elsewhere("employer"), customer("=b"), 8000)
 	for i := range 10 {
@@ -157,7 +157,7 @@ func TestMainPayerAndPayeeAreAskedAbout(t *testing.T) {
 	if got, want := fmt.Sprint(r.Cases()[1].Ask), "[{@far false [to=b]} {there true [+from=b]}]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	path, pasted := rebuilt(t, r)
+	path, pasted := renderCases(t, r)
 	for _, all := range []bool{false, true} {
 		if _, notes, err := r.RequestsFor(path, pasted[1:], all); strings.Contains(fmt.Sprint(notes), "second") != all {
 			t.Errorf("all = %v gives %q and %v", all, notes, err)

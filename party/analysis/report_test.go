@@ -40,7 +40,7 @@ func sample(t *testing.T, text string) *Result {
 }
 
 // Accounts that the bank has already reported are neither true nor false positives.
-func TestJudgeWithoutReported(t *testing.T) {
+func TestJudgeIgnoresReportedAccounts(t *testing.T) {
 	scores := []ledger.Score{{ID: "a", Final: 0.8}, {ID: "b", Final: 0.1}, {ID: "c", Final: 0.2}}
 	q := Judge(scores, map[string]string{"a": ledger.Reported, "b": "layer"})
 	if q.Curve.AtFifth() != 0.5 || len(q.Found) != 1 {
@@ -98,7 +98,7 @@ func TestReasonThroughOwnBank(t *testing.T) {
 	}
 }
 
-func TestArithmeticHasAllParts(t *testing.T) {
+func TestExplanationShowsAllScoreComponents(t *testing.T) {
 	a := Account{Score: ledger.Score{Initial: 0.3, Final: 1}, Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45}
 	r := sample(t, "")
 	got := regexp.MustCompile(`\d\.\d+`).FindAllString(r.explainer().rankLine(a)+r.explainer().explainScore(a), -1)
@@ -108,19 +108,19 @@ func TestArithmeticHasAllParts(t *testing.T) {
 }
 
 // Payments from non-member banks must be listed as excluded only if Rules.Outside is false.
-func TestOutsideIsLeftOutOrCounts(t *testing.T) {
-	for counts, want := range map[bool]int{true: 0, false: 1} {
-		l := read(t, ledger.Rules{Outside: counts}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
+func TestOutsidePaymentsFollowRules(t *testing.T) {
+	for included, want := range map[bool]int{true: 0, false: 1} {
+		l := read(t, ledger.Rules{Outside: included}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
 		r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}})
 		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rowCounts(), row{"payments from non-participating banks, which " + r.Run.Rules.outsideTreatment(), "1"}) {
-			t.Errorf("outside counts: %t, %+v, %+v", counts, r.Run.LeftOut, r.rowCounts())
+			t.Errorf("outside counts: %t, %+v, %+v", included, r.Run.LeftOut, r.rowCounts())
 		}
 	}
 }
 
 // Untrusted text must be displayed literally, even in a real browser, and must not alter the
 // report's HTML structure.
-func TestReportHostile(t *testing.T) {
+func TestReportEscapesUntrustedText(t *testing.T) {
 	harmless, hostile := sample(t, strings.Repeat("x", 90)).html(), sample(t, pagetest.Hostile).html()
 	if !slices.Equal(pagetest.Read(t, harmless).Elements, pagetest.Read(t, hostile).Elements) || bytes.Contains(hostile, []byte("\u202e")) {
 		t.Error("text from outside has changed the page")
@@ -154,7 +154,7 @@ func TestSize(t *testing.T) {
 
 // thirtyAccounts returns a result with 30 accounts, the last of which received a payment from
 // another bank.
-func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
+func thirtyAccounts(t *testing.T, score func(i int) ledger.Score) *Result {
 	t.Helper()
 	var accounts strings.Builder
 	var scores []ledger.Score
@@ -170,8 +170,8 @@ func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
 
 // When most scores are zero, those accounts tie at a high rank. If one gains a score in the joint
 // run, it must still count as a joint-only alert.
-func TestUnseenAmongZeros(t *testing.T) {
-	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
+func TestJointOnlyAmongZeroScores(t *testing.T) {
+	r := thirtyAccounts(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
 	if jointOnly(r) != 1 || r.Story() != "a29 rises from last to 2nd of 30 when the banks work together" {
 		t.Errorf("%d unseen; %s", jointOnly(r), r.explainer().ranks(r.Accounts[1]))
 	}
@@ -179,8 +179,8 @@ func TestUnseenAmongZeros(t *testing.T) {
 
 // An account that moves up only because other scores are withheld must not count as a joint-only
 // alert.
-func TestUnseenBehindWithheld(t *testing.T) {
-	r := thirty(t, func(i int) ledger.Score {
+func TestJointOnlyIgnoresWithheldScores(t *testing.T) {
+	r := thirtyAccounts(t, func(i int) ledger.Score {
 		x := float64(30-i) / 100
 		switch {
 		case i < 5:

@@ -175,7 +175,7 @@ func TestRequestHasTheChosenPayments(t *testing.T) {
 
 // The HTML request must reveal only the selected payments. Every id and figure contains a digit, so
 // the test finds leaks by searching for digits outside the stylesheet.
-func TestRequestPageHasNothingElse(t *testing.T) {
+func TestRequestPageShowsOnlySelectedPayments(t *testing.T) {
 	t.Parallel()
 	r := requestSample(t)
 	r.Labels.Outcomes = map[string]string{"H1": ledger.Reported, "H4": ledger.Cleared}
@@ -208,7 +208,7 @@ func TestRequestPageHasNothingElse(t *testing.T) {
 
 // A request must be byte-identical regardless of scores, ranks, labels, case numbers, scoring
 // method and unrelated payments.
-func TestRequestDependsOnTheChoiceAlone(t *testing.T) {
+func TestRequestDependsOnlyOnSelection(t *testing.T) {
 	t.Parallel()
 	first := requestSample(t)
 	want := requestsOf(t, first, requestChoice, false, 71)
@@ -255,7 +255,7 @@ func TestRequestFollowsTheCases(t *testing.T) {
 	}
 }
 
-func TestRequestRefusesTheChoice(t *testing.T) {
+func TestRequestRejectsInvalidSelection(t *testing.T) {
 	t.Parallel()
 	edited := func(old, text string) string { return strings.Replace(requestChoice, old, text, 1) }
 	for name, c := range map[string]struct {
@@ -406,7 +406,7 @@ func TestAskedAccounts(t *testing.T) {
 }
 
 // Payer and payee IBANs must match despite differences in spacing or case.
-func TestAskedSpellsIBANs(t *testing.T) {
+func TestReadRequestNormalizesIBANs(t *testing.T) {
 	t.Parallel()
 	r := requestResult(t, config.Parameters{}, "here", "NL91ABNA0417164300,1\n",
 		"DE89370400440532013000,there,NL91ABNA0417164300,here,50,2026-11-02\n")
@@ -420,7 +420,7 @@ func TestAskedSpellsIBANs(t *testing.T) {
 	}
 }
 
-func TestAskedRefusesTheFile(t *testing.T) {
+func TestReadRequestRejectsInvalidFile(t *testing.T) {
 	t.Parallel()
 	const row = "T3,there,H3,here,6000,,1,2026-11-11,here\n"
 	const good, third = requestHeader + row, "request.csv:3: "

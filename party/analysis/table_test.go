@@ -51,7 +51,7 @@ func TestStory(t *testing.T) {
 
 // The test uses one iteration with δ = 0.5, so the expected score components follow directly from
 // the payments.
-func TestParts(t *testing.T) {
+func TestScoreComponents(t *testing.T) {
 	l := read(t, ledger.DefaultRules(), "a,0.8,\nb,0.4,50\nc,0,\nd,0.6,\n",
 		"a,here,b,here,25,0,\nx,there,b,here,25,0,\nx,there,c,here,10,0,\na,here,d,here,5,0,wages\n")
 	scores := []ledger.Score{{ID: "a", Initial: 0.8, Final: 0.8}, {ID: "b", Initial: 0.4, Final: 0.525},
@@ -97,7 +97,7 @@ func TestRanks(t *testing.T) {
 
 // In scores.csv, the score components must add up exactly. The file must be readable by
 // ParseScores, and must contain no spreadsheet formulas or other banks' account ids.
-func TestFormat(t *testing.T) {
+func TestScoresFileFormat(t *testing.T) {
 	l := read(t, ledger.Rules{}, "=1+2,0.3,\n'a,0.1,\nw,0.2,\n", "secret,there,=1+2,here,3,0,\n'a,here,=1+2,here,7,0,\n")
 	scores := []ledger.Score{{ID: "'a", Initial: 0.1, Final: 0.05}, {ID: "=1+2", Initial: 0.3, Final: 1. / 3}, {ID: "w", Initial: 0.2, Withheld: true}}
 	var written bytes.Buffer
@@ -150,7 +150,7 @@ func TestCorrelation(t *testing.T) {
 
 // Rebuilding a result from an already populated Run, as the explain command does, must preserve the
 // ranks and the withheld count.
-func TestReadAgain(t *testing.T) {
+func TestRebuildResultFromPopulatedRun(t *testing.T) {
 	r := sample(t, "")
 	var scores []ledger.Score
 	for _, a := range r.Accounts {
@@ -163,11 +163,11 @@ func TestReadAgain(t *testing.T) {
 }
 
 // Comparing two runs must report differences in min_sources and in the excluded payment kinds.
-func TestOtherSources(t *testing.T) {
-	least := func(k string) map[string]string {
+func TestSettingsDifferences(t *testing.T) {
+	minSources := func(k string) map[string]string {
 		return Run{Session: "run", Parameters: map[string]string{"min_sources": k}}.settings()
 	}
-	if got, want := differences(least("0"), least("3")), []Difference{{"min_sources", "0", "3"}}; !slices.Equal(got, want) {
+	if got, want := differences(minSources("0"), minSources("3")), []Difference{{"min_sources", "0", "3"}}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
 	leaveOut := func(kinds ...string) map[string]string { return Run{Rules: Rules{LeaveOut: kinds}}.settings() }
@@ -188,7 +188,7 @@ func TestExplainWithheld(t *testing.T) {
 
 // Every account that enters the top of the ranking must be listed, even if it previously had a high
 // rank because all zero scores tie.
-func TestMoves(t *testing.T) {
+func TestCompareRanksListsNewEntries(t *testing.T) {
 	var scores [2][]ledger.Score
 	for i := range 1000 {
 		id := fmt.Sprint("a", i)

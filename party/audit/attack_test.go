@@ -23,7 +23,7 @@ import (
 
 // grant writes member's grant for the named session, with its keys modified by change, and returns
 // an audit request that uses it.
-func (s *scene) grant(member int, named party.Session, change func([]byte)) request {
+func (s *fixture) grant(member int, named party.Session, change func([]byte)) request {
 	s.T.Helper()
 	ids, _ := testbed.KnownIdentities(s.T)
 	name := ids[member].Name
@@ -64,7 +64,7 @@ func (s *scene) grant(member int, named party.Session, change func([]byte)) requ
 }
 
 // checkRefuted checks that the audit fails with ErrRefuted and reports want.
-func refuted(t *testing.T, o request, want string) {
+func checkRefuted(t *testing.T, o request, want string) {
 	t.Helper()
 	text, err := run(t, o)
 	if !errors.Is(err, ErrRefuted) || !strings.Contains(text+err.Error(), want) {
@@ -74,9 +74,9 @@ func refuted(t *testing.T, o request, want string) {
 
 // A bank fails the audit if its grant makes the replay end early, or if it submits scores that the
 // session did not produce.
-func TestGrantedCheats(t *testing.T) {
+func TestCheatingWithGrant(t *testing.T) {
 	long.NoRace(t)
-	s := newScene(t)
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(nil)
 	s.Alter = altering("alice", "open", 0, func(data []byte) []byte {
@@ -90,7 +90,7 @@ func TestGrantedCheats(t *testing.T) {
 	s.write("scores.csv", "id,initial_score,risk_score\nx,0.500000000000,0.999999999999\n")
 	o := s.grant(0, s.sessions()[1], honest)
 	o.Scores = "scores.csv"
-	refuted(t, o, "scores.csv is not what the session gave: run-2026 gave alice no scores")
+	checkRefuted(t, o, "scores.csv is not what the session gave: run-2026 gave alice no scores")
 	o.All = true
 	if text, _ := run(t, o); strings.Contains(text, "were those of its own accounts") || strings.Contains(text, "if theirs is released: 0") {
 		t.Errorf("the report describes scores, and there are none: %s", text)
@@ -99,9 +99,9 @@ func TestGrantedCheats(t *testing.T) {
 		t.Errorf("%v in %s", err, text)
 	}
 
-	s = finished(t)
+	s = finishedFixture(t)
 	o = s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 }) // corrupt the key shared with alice
-	refuted(t, o, "charlie sent a record that does not follow from its data: its replay ends in round 1 (sieve), but the log shows that it continued: ")
+	checkRefuted(t, o, "charlie sent a record that does not follow from its data: its replay ends in round 1 (sieve), but the log shows that it continued: ")
 	o = s.grant(0, s.sessions()[0], honest)
 	o.Session = "run-2026"
 	if _, err := run(t, o); err == nil || !strings.Contains(err.Error(), "alicekeys-2026.grant is for the session keys-2026, which is not among those that were audited") {
@@ -112,9 +112,9 @@ func TestGrantedCheats(t *testing.T) {
 // Replaying an accusing bank's side of the session shows whether its accusation is true.
 func TestAccusations(t *testing.T) {
 	for _, guilty := range []bool{false, true} {
-		s := newScene(t)
+		s := newFixture(t)
 		if guilty {
-			s.Alter = altering("bob", "sieve", 0, func(data []byte) []byte { return zeroTo(data, 0xff) })
+			s.Alter = altering("bob", "sieve", 0, func(data []byte) []byte { return fillBytes(data, 0xff) })
 		}
 		s.BeginKeys()
 		if guilty {
@@ -125,7 +125,7 @@ func TestAccusations(t *testing.T) {
 		}
 		o := request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"}
 		if !guilty {
-			refuted(t, o, "in round 2 (candidates) it blames bob, but its replay finds no error")
+			checkRefuted(t, o, "in round 2 (candidates) it blames bob, but its replay finds no error")
 		} else if text, err := run(t, o); err != nil || !strings.Contains(text, "alice blames bob. The replay of the side of alice finds: bob broke the protocol") {
 			t.Errorf("%v in %s", err, text)
 		}
@@ -134,8 +134,8 @@ func TestAccusations(t *testing.T) {
 
 // A grant cannot confirm an accusation, because a wrong key in the grant makes even an honest
 // bank's sealed parts fail to decrypt.
-func TestGrantedAccusation(t *testing.T) {
-	s := newScene(t)
+func TestGrantCannotConfirmAccusation(t *testing.T) {
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Until("candidates")
 	s.Abort("charlie", "alice", "a part does not open")
@@ -151,8 +151,8 @@ func TestGrantedAccusation(t *testing.T) {
 func TestTrueAccusations(t *testing.T) {
 	const alice = 0
 	for _, to := range []int{alice, party.Everybody} {
-		s := newScene(t)
-		s.Alter = altering("bob", "moduli", to, func(data []byte) []byte { return zeroTo(data, 0xff) })
+		s := newFixture(t)
+		s.Alter = altering("bob", "moduli", to, func(data []byte) []byte { return fillBytes(data, 0xff) })
 		s.BeginKeys()
 		s.PlayToTheEnd()
 		text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
@@ -163,7 +163,7 @@ func TestTrueAccusations(t *testing.T) {
 }
 
 // fillBytes sets every byte of data to b and returns data.
-func zeroTo(data []byte, b byte) []byte {
+func fillBytes(data []byte, b byte) []byte {
 	for i := range data {
 		data[i] = b
 	}
@@ -172,28 +172,28 @@ func zeroTo(data []byte, b byte) []byte {
 
 // A file that is incomplete, altered or from another consortium fails the audit even when given
 // together with a valid file.
-func TestOtherFiles(t *testing.T) {
-	s := finished(t)
+func TestInvalidSecondFile(t *testing.T) {
+	s := finishedFixture(t)
 	good := s.export("good.rplog", "audrey")
 	all := records(t, good)
-	short := refile(t, good, "short.rplog", all[:len(all)-20])
-	refuted(t, request{File: []string{good, short}}, "run-2026: short.rplog is the beginning of good.rplog")
+	short := copyWithRecords(t, good, "short.rplog", all[:len(all)-20])
+	checkRefuted(t, request{File: []string{good, short}}, "run-2026: short.rplog is the beginning of good.rplog")
 	for want, record := range map[string]int{
 		"gap.rplog is missing head ":    slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq > 0 }),
 		"gap.rplog is missing a part (": slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq == 0 }),
 	} {
-		refile(t, good, "gap.rplog", slices.Delete(slices.Clone(all), record, record+1))
-		refuted(t, request{File: []string{good}, Compare: "gap.rplog"}, want)
-		refuted(t, request{File: []string{"gap.rplog"}, Compare: good}, want)
+		copyWithRecords(t, good, "gap.rplog", slices.Delete(slices.Clone(all), record, record+1))
+		checkRefuted(t, request{File: []string{good}, Compare: "gap.rplog"}, want)
+		checkRefuted(t, request{File: []string{"gap.rplog"}, Compare: good}, want)
 		all[record].Data = append([]byte{1}, all[record].Data...)
-		refuted(t, request{File: []string{good}, Compare: refile(t, good, "changed.rplog", all)}, "changed.rplog")
+		checkRefuted(t, request{File: []string{good}, Compare: copyWithRecords(t, good, "changed.rplog", all)}, "changed.rplog")
 		all[record].Data = all[record].Data[1:]
 	}
 
 	other := testbed.NewSessions(t)
 	other.BeginKeys()
 	other.Play(nil)
-	foreign := &scene{other}
+	foreign := &fixture{other}
 	ids, _ := testbed.KnownIdentities(t)
 	dave, err := config.NewIdentity("dave", config.Member, rand.Reader)
 	if err != nil {
@@ -204,14 +204,14 @@ func TestOtherFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	foreign.Consortium = consortium
-	refuted(t, request{File: []string{good, foreign.export("foreign.rplog", "audrey")}}, "foreign.rplog has the consortium fingerprint ")
+	checkRefuted(t, request{File: []string{good, foreign.export("foreign.rplog", "audrey")}}, "foreign.rplog has the consortium fingerprint ")
 }
 
 // A propagation fails verification if its key generation is replaced by another with the same ID.
 func TestOtherKeyGeneration(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	good := s.export(filepath.Join(t.TempDir(), "good.rplog"), "audrey")
-	other := newScene(t)
+	other := newFixture(t)
 	other.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte { data[0] ^= 1; return data })
 	other.BeginKeys()
 	other.Play(nil)
@@ -224,18 +224,18 @@ func TestOtherKeyGeneration(t *testing.T) {
 			list = append(list, r)
 		}
 	}
-	refuted(t, request{File: []string{refile(t, good, "mixed.rplog", list)}}, "the key generation keys-2026 has led to another key here")
+	checkRefuted(t, request{File: []string{copyWithRecords(t, good, "mixed.rplog", list)}}, "the key generation keys-2026 has led to another key here")
 }
 
 // An export taken before the members published the parts they had signed is accepted as a prefix of
 // a later export.
 func TestEarlyCopy(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Until("moduli")
 	for _, name := range []string{"alice", "bob", "charlie"} {
 		head := schema.Slot{Session: "keys-2026", Proto: schema.Keygen, Round: s.Reader(name).Machine.Number(), To: schema.All, From: name, Part: schema.HeadPart}
-		s.step(name, head.Subject())
+		s.stepUntil(name, head.Subject())
 	}
 	early := s.export("early.rplog", "audrey")
 	s.Play(nil)
@@ -249,7 +249,7 @@ func TestEarlyCopy(t *testing.T) {
 
 // If the log loses a sealed part, the audit blames the log rather than the bank.
 func TestLostRecords(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	for _, lost := range []string{"1.alice.alice.0", "0.bob.alice.0", "0.alice.bob.0"} {
 		store := mem.NewStore()
 		log := store.Open(nil)
@@ -281,10 +281,10 @@ func TestLostRecords(t *testing.T) {
 }
 
 // Comparing two exports fails if they contain different bytes for the same sealed part.
-func TestOtherSealedPart(t *testing.T) {
+func TestCompareDifferingSealedParts(t *testing.T) {
 	const part = "risk.run-2026.propagate.1.bob.alice.0"
-	s := finished(t)
+	s := finishedFixture(t)
 	alice := s.export("alice.rplog", "alice")
 	s.Log.Records[part] = []byte("something else")
-	refuted(t, request{File: []string{alice}, Compare: s.export("bob.rplog", "bob")}, part+" is not the same in alice.rplog and bob.rplog")
+	checkRefuted(t, request{File: []string{alice}, Compare: s.export("bob.rplog", "bob")}, part+" is not the same in alice.rplog and bob.rplog")
 }

@@ -19,7 +19,7 @@ import (
 // A successful session passes both the auditor's and the bank's audit, and the latter reproduces
 // the bank's scores.
 func TestFinished(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	auditor, alice := s.export("auditor.rplog", "audrey"), s.export("alice.rplog", "alice")
 	text, err := run(t, request{File: []string{auditor}, Consortium: "consortium.yaml"})
 	if err != nil || !strings.HasPrefix(text, "It holds: the key generation keys-2026 and the propagation run-2026 are complete and unchanged.\n") {
@@ -42,32 +42,32 @@ func TestFinished(t *testing.T) {
 }
 
 // TestSessionOutcomes checks the report and the verdict for sessions that produce no result.
-func TestEnds(t *testing.T) {
+func TestSessionOutcomes(t *testing.T) {
 	for name, c := range map[string]struct {
-		play  func(s *scene)
+		play  func(s *fixture)
 		holds bool
 		want  string
 	}{
-		"aborted": {func(s *scene) {
+		"aborted": {func(s *fixture) {
 			s.Until("candidates")
 			s.Abort("bob", "", "the deadline has passed, waiting for charlie")
 		}, true, "keys-2026 gave no result: bob ended the session in round 2 (candidates), with the words \"the deadline has passed, waiting for charlie\""},
-		"an accusation": {func(s *scene) {
+		"an accusation": {func(s *fixture) {
 			s.Until("candidates")
 			s.Abort("bob", "alice", "a part does not open")
 		}, true, "bob blames alice. This replay has not come to the error; one of the side of bob can"},
-		"unfinished": {func(s *scene) { s.Play(map[string]int{"charlie": 2}) }, false,
+		"unfinished": {func(s *fixture) { s.Play(map[string]int{"charlie": 2}) }, false,
 			"The key generation keys-2026 has not ended, or the file is missing later records: it waits for charlie in round 2 (candidates)"},
-		"split": {func(s *scene) {
+		"split": {func(s *fixture) {
 			s.Until("candidates")
 			s.Split("charlie")
 		}, false, "records are missing, or the members have seen different logs, or one has signed what it had not read: split view"},
-		"a wrong value": {func(s *scene) {
+		"a wrong value": {func(s *fixture) {
 			s.Alter = altering("bob", "biprime", party.Everybody, zero)
 			s.BeginKeys()
 			s.PlayToTheEnd()
 		}, true, "gave no result: bob broke the protocol in risk.keys-2026.keygen.4.all.bob.head: value for candidate 0 is not a unit"},
-		"a manifest for another consortium": {func(s *scene) {
+		"a manifest for another consortium": {func(s *fixture) {
 			known := s.Consortium.Roster().Digest()
 			s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
 				return bytes.Replace(data, known[:], make([]byte, len(known)), 1)
@@ -75,7 +75,7 @@ func TestEnds(t *testing.T) {
 			s.BeginKeys()
 			s.PlayToTheEnd()
 		}, true, "keys-2026 gave no result: the parties describe the session differently: roster is "},
-		"an invalid manifest": {func(s *scene) {
+		"an invalid manifest": {func(s *fixture) {
 			s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
 				manifest, err := keygen.ReadManifest(data)
 				if err != nil {
@@ -88,7 +88,7 @@ func TestEnds(t *testing.T) {
 			s.BeginKeys()
 			s.PlayToTheEnd()
 		}, true, "keys-2026 gave no result: the parties describe the session differently: batch is 5 here and 0 at alice"},
-		"another key": {func(s *scene) {
+		"another key": {func(s *fixture) {
 			s.Play(nil)
 			s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
 				a, err := schema.Decode[schema.Announcement](data, len(data))
@@ -103,7 +103,7 @@ func TestEnds(t *testing.T) {
 		}, true, "run-2026 gave no result: the parties describe the session differently: key_session is keys-2026 here and keys-2025 at alice"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			s := newFixture(t)
 			s.BeginKeys()
 			c.play(s)
 			text, err := run(t, request{File: []string{s.export("x.rplog", "audrey")}})
@@ -117,7 +117,7 @@ func TestEnds(t *testing.T) {
 // Replaying a key generation does not need the bank's data files, and the report does not mention
 // them.
 func TestKeysWithoutData(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(nil)
 	if err := os.RemoveAll("data"); err != nil {
@@ -130,11 +130,11 @@ func TestKeysWithoutData(t *testing.T) {
 }
 
 // The replay stops at a missing head, so members must not be reported as missing from later rounds.
-func TestAfterGap(t *testing.T) {
-	path := finished(t).export("x.rplog", "audrey")
+func TestRoundsAfterMissingHead(t *testing.T) {
+	path := finishedFixture(t).export("x.rplog", "audrey")
 	all := records(t, path)
 	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.run-2026.propagate.2.all.alice.head" })
-	text, err := run(t, request{File: []string{refile(t, path, "gap.rplog", slices.Delete(all, i, i+1))}})
+	text, err := run(t, request{File: []string{copyWithRecords(t, path, "gap.rplog", slices.Delete(all, i, i+1))}})
 	if !errors.Is(err, ErrRefuted) || !strings.Contains(text, "bob and charlie; alice missing") || strings.Count(text, " missing\n") != 1 {
 		t.Errorf("%v in %s", err, text)
 	}
@@ -142,8 +142,8 @@ func TestAfterGap(t *testing.T) {
 
 // The report names the member that the others were waiting for when the session was aborted, and
 // omits rounds that never began.
-func TestAwaited(t *testing.T) {
-	s := newScene(t)
+func TestReportNamesAwaitedMember(t *testing.T) {
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(map[string]int{"charlie": 1})
 	s.Abort("alice", "", "the deadline has passed")
@@ -169,8 +169,8 @@ func TestAwaited(t *testing.T) {
 
 // A member that never sent anything is reported as having delayed the others, and has no announced
 // account count.
-func TestNeverThere(t *testing.T) {
-	s := newScene(t)
+func TestSilentMember(t *testing.T) {
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(nil)
 	s.BeginRun()
@@ -203,8 +203,8 @@ func zero(data []byte) []byte { clear(data); return data }
 
 // The report warns that members may have received scores if they abort after another member has
 // sent its partial decryptions.
-func TestEndWhileOpening(t *testing.T) {
-	s := newScene(t)
+func TestAbortDuringDecryption(t *testing.T) {
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(nil)
 	s.BeginRun()
@@ -220,9 +220,9 @@ func TestEndWhileOpening(t *testing.T) {
 
 // If a key generation fails verification, the report must not claim that no key exists.
 func TestUnknownKey(t *testing.T) {
-	path := finished(t).export("x.rplog", "audrey")
+	path := finishedFixture(t).export("x.rplog", "audrey")
 	rest := slices.DeleteFunc(records(t, path), func(r bus.Record) bool { return r.Subject == "risk.keys-2026.keygen.2.all.alice.head" })
-	text, err := run(t, request{File: []string{refile(t, path, "gap.rplog", rest)}, All: true})
+	text, err := run(t, request{File: []string{copyWithRecords(t, path, "gap.rplog", rest)}, All: true})
 	if !errors.Is(err, ErrRefuted) || strings.Contains(text, "nobody can decrypt") {
 		t.Errorf("%v in %s", err, text)
 	}
@@ -230,9 +230,9 @@ func TestUnknownKey(t *testing.T) {
 
 // A session whose final votes are missing still passes verification, since the members have their
 // scores.
-func TestNoCommonEnd(t *testing.T) {
-	path := finished(t).export("x.rplog", "audrey")
-	path = refile(t, path, "undecided.rplog", slices.DeleteFunc(records(t, path), isVote))
+func TestMissingFinalVotes(t *testing.T) {
+	path := finishedFixture(t).export("x.rplog", "audrey")
+	path = copyWithRecords(t, path, "undecided.rplog", slices.DeleteFunc(records(t, path), isVote))
 	a := newAudit(Options{Files: []string{path}})
 	defer a.close()
 	a.now = func() time.Time { return time.Date(2036, 1, 1, 0, 0, 0, 0, time.UTC) } // after the deadline

@@ -28,7 +28,7 @@ const benchAccounts = 60000
 
 // exportPropagation runs a three-iteration propagation with a 2048-bit key. It returns the key and
 // the path of alice's export, which contains no key generation.
-func propagation(b *testing.B) (path string, key *keygen.Done) {
+func exportPropagation(b *testing.B) (path string, key *keygen.Done) {
 	b.Helper()
 	ids, consortium := testbed.KnownIdentities(b)
 	roster := consortium.Roster()
@@ -74,10 +74,10 @@ func propagation(b *testing.B) (path string, key *keygen.Done) {
 }
 
 // timeSpent accumulates wall-clock and CPU time, in seconds.
-type spent struct{ clock, cpu float64 }
+type timeSpent struct{ clock, cpu float64 }
 
 // add adds the time spent since the wall-clock reading begun and the CPU time reading cpu.
-func (s *spent) add(begun time.Time, cpu float64) {
+func (s *timeSpent) add(begun time.Time, cpu float64) {
 	s.clock += time.Since(begun).Seconds()
 	s.cpu += cpuSeconds() - cpu
 }
@@ -86,8 +86,8 @@ func (s *spent) add(begun time.Time, cpu float64) {
 // SHA-256. It measures wall-clock time, which users experience, and CPU time, which is less
 // sensitive to other load.
 func BenchmarkPropagation(b *testing.B) {
-	path, key := propagation(b)
-	var hashing, auditing spent
+	path, key := exportPropagation(b)
+	var hashing, auditing timeSpent
 	var megabytes float64
 	for b.Loop() {
 		begun, cpu := time.Now(), cpuSeconds()
@@ -113,15 +113,15 @@ func BenchmarkPropagation(b *testing.B) {
 	b.ReportMetric(megabytes/hashing.clock, "SHA-256-MB/s")
 	b.ReportMetric(hashing.clock/auditing.clock, "of-SHA-256")
 	b.ReportMetric(hashing.cpu/auditing.cpu, "of-SHA-256-in-CPU-time")
-	b.ReportMetric(float64(used().Maxrss)/1e3, "peak-MB")
+	b.ReportMetric(float64(resourceUsage().Maxrss)/1e3, "peak-MB")
 }
 
-func used() (u syscall.Rusage) {
+func resourceUsage() (u syscall.Rusage) {
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails only on invalid arguments
 	return u
 }
 
 func cpuSeconds() float64 {
-	u := used()
+	u := resourceUsage()
 	return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e9
 }

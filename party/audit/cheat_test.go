@@ -34,7 +34,7 @@ func TestCheats(t *testing.T) {
 			"risk.keys-2026.keygen.2.alice.alice.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			s := newFixture(t)
 			cheat := altering("alice", c.round, c.to, c.change)
 			if c.proto == schema.Keygen {
 				s.Alter = cheat

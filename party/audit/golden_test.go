@@ -24,25 +24,25 @@ var rewrite = flag.Bool("rewrite", false, "write the files in testdata anew")
 // goldenSessions returns functions that play the sessions exported to testdata, keyed by base name.
 // Every later version must be able to read these files, so they must not be regenerated once
 // released.
-func golden() map[string]func(s *scene) {
-	return map[string]func(s *scene){
-		"finished": func(s *scene) {
+func goldenSessions() map[string]func(s *fixture) {
+	return map[string]func(s *fixture){
+		"finished": func(s *fixture) {
 			s.BeginKeys()
 			s.Play(nil)
 			s.BeginRun()
 			s.Play(nil)
 		},
-		"aborted": func(s *scene) {
+		"aborted": func(s *fixture) {
 			s.BeginKeys()
 			s.Until("candidates")
 			s.Abort("bob", "", "the deadline has passed, waiting for charlie")
 		},
-		"blamed": func(s *scene) {
+		"blamed": func(s *fixture) {
 			s.Alter = altering("bob", "biprime", party.Everybody, zero)
 			s.BeginKeys()
 			s.PlayToTheEnd()
 		},
-		"without-bob": func(s *scene) {
+		"without-bob": func(s *fixture) {
 			s.BeginKeys()
 			s.Play(nil)
 			s.BeginRun()
@@ -60,9 +60,9 @@ func TestGolden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, play := range golden() {
+	for name, play := range goldenSessions() {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			s := newFixture(t)
 			file, report := filepath.Join(folder, name+".rplog"), filepath.Join(folder, name+".txt")
 			if *rewrite {
 				play(s)
@@ -87,8 +87,8 @@ func TestGolden(t *testing.T) {
 
 // The error for a file with an unsupported protocol states the file's version and the supported
 // ones.
-func TestOtherProtocol(t *testing.T) {
-	s := newScene(t)
+func TestUnsupportedProtocol(t *testing.T) {
+	s := newFixture(t)
 	w, err := archive.Create("old.rplog", []archive.Document{
 		{Name: "consortium.yaml", Data: s.Consortium.Marshal()},
 		{Name: "evidence.json", Data: []byte(`{"version":1,"protocol":2,"reader":"alice","sessions":[],"more":1}`)},
@@ -107,7 +107,7 @@ func TestOtherProtocol(t *testing.T) {
 
 // A bank's export contains neither its identity seed nor its session keys in plaintext.
 func TestNoSecrets(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	file, err := os.Open(s.export("alice.rplog", "alice"))
 	if err != nil {
 		t.Fatal(err)

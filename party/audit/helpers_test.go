@@ -21,12 +21,12 @@ import (
 
 // fixture is a test consortium whose sessions run in lockstep. Alice's files are in a temporary
 // directory, which becomes the working directory.
-type scene struct{ *testbed.Sessions }
+type fixture struct{ *testbed.Sessions }
 
-func newScene(t *testing.T) *scene {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	s := &scene{testbed.NewSessions(t)}
+	s := &fixture{testbed.NewSessions(t)}
 	ids, consortium := testbed.KnownIdentities(t)
 	if err := testbed.WriteIdentity("identity.yaml", ids[0], nil); err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ var finishedLog *partytest.Log
 
 // finishedFixture returns a fixture whose log contains a successful key generation and propagation.
 // It has no readers, so its members cannot be stepped.
-func finished(t *testing.T) *scene {
+func finishedFixture(t *testing.T) *fixture {
 	t.Helper()
 	if finishedLog == nil {
 		played := testbed.NewSessions(t)
@@ -54,14 +54,14 @@ func finished(t *testing.T) *scene {
 		played.Play(nil)
 		finishedLog = played.Log
 	}
-	s := newScene(t)
+	s := newFixture(t)
 	for _, subject := range finishedLog.Order {
 		s.put(subject, string(finishedLog.Records[subject]))
 	}
 	return s
 }
 
-func (s *scene) write(path, text string) {
+func (s *fixture) write(path, text string) {
 	s.T.Helper()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
 		s.T.Fatal(err)
@@ -69,7 +69,7 @@ func (s *scene) write(path, text string) {
 }
 
 // sessions returns the key generation and, if it has begun, the propagation.
-func (s *scene) sessions() []party.Session {
+func (s *fixture) sessions() []party.Session {
 	roster := s.Consortium.Roster()
 	found := []party.Session{{Proto: schema.Keygen, ID: "keys-2026", Roster: roster}}
 	if last := s.Log.Order[len(s.Log.Order)-1]; inSession(last, party.Session{Proto: schema.Propagate, ID: "run-2026"}) {
@@ -79,12 +79,12 @@ func (s *scene) sessions() []party.Session {
 }
 
 // export writes all session records that reader may read to a new file at path, and returns path.
-func (s *scene) export(path, reader string) string {
+func (s *fixture) export(path, reader string) string {
 	s.T.Helper()
 	return s.exportOnly(path, reader, s.sessions()...)
 }
 
-func (s *scene) exportOnly(path, reader string, sessions ...party.Session) string {
+func (s *fixture) exportOnly(path, reader string, sessions ...party.Session) string {
 	s.T.Helper()
 	log := testbed.Timed(s.Store().Open(nil))
 	if err := evidence.Write(s.T.Context(), path, s.Consortium, evidence.Reader{Log: log, Name: reader}, sessions, func(int64) {}); err != nil {

@@ -18,20 +18,20 @@ import (
 
 // However a session is disrupted, an honest bank passes the audit, which reproduces any scores that
 // the bank received.
-func TestHonest(t *testing.T) {
+func TestHonestBankPassesAudit(t *testing.T) {
 	const open = 6
 	for name, c := range map[string]struct {
-		play   func(s *scene)
+		play   func(s *fixture)
 		scores bool
 	}{
-		"another bank is excluded": {func(s *scene) {
+		"another bank is excluded": {func(s *fixture) {
 			s.BeginRun()
 			s.Play(testbed.Everybody(open))
 			s.Play(map[string]int{"bob": 0})
 			s.Settle("alice", "charlie")
 			s.Play(map[string]int{"bob": 0})
 		}, true},
-		"alice is excluded and comes back": {func(s *scene) {
+		"alice is excluded and comes back": {func(s *fixture) {
 			s.BeginRun()
 			s.Play(testbed.Everybody(open))
 			s.Play(map[string]int{"alice": 0})
@@ -39,18 +39,18 @@ func TestHonest(t *testing.T) {
 			s.Play(map[string]int{"alice": 0})
 			s.Play(nil)
 		}, true},
-		"another bank leaves": {func(s *scene) {
+		"another bank leaves": {func(s *fixture) {
 			s.BeginRun()
 			s.Play(testbed.Everybody(open))
 			s.Abort("charlie", "alice", "the scores are wrong")
 			s.Play(map[string]int{"charlie": 0})
 		}, true},
-		"alice ends the session": {func(s *scene) {
+		"alice ends the session": {func(s *fixture) {
 			s.BeginRun()
 			s.Play(testbed.Everybody(2))
 			s.Abort("alice", "", "the deadline has passed")
 		}, false},
-		"noise under the name of alice": {func(s *scene) {
+		"noise under the name of alice": {func(s *fixture) {
 			s.put("risk.run-2026.propagate.3.all.alice.7", "noise")
 			s.put("risk.run-2026.propagate.900.all.alice.head", "noise")
 			s.BeginRun()
@@ -58,7 +58,7 @@ func TestHonest(t *testing.T) {
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			s := newFixture(t)
 			s.BeginKeys()
 			s.Play(nil)
 			c.play(s)
@@ -71,7 +71,7 @@ func TestHonest(t *testing.T) {
 }
 
 // stepUntil advances the named member until the log has a record at subject.
-func (s *scene) step(name, subject string) {
+func (s *fixture) stepUntil(name, subject string) {
 	s.T.Helper()
 	for s.Log.Records[subject] == nil {
 		if stepped, err := s.Reader(name).Step(); !stepped || err != nil {
@@ -81,7 +81,7 @@ func (s *scene) step(name, subject string) {
 }
 
 // put writes text directly to the log under subject.
-func (s *scene) put(subject, text string) {
+func (s *fixture) put(subject, text string) {
 	s.T.Helper()
 	if err := s.Log.Put(subject, []byte(text)); err != nil {
 		s.T.Fatal(err)
@@ -90,13 +90,13 @@ func (s *scene) put(subject, text string) {
 
 // A bank that is stopped between signing its withheld parts and publishing them has not violated
 // the protocol.
-func TestUnpublished(t *testing.T) {
-	s := newScene(t)
+func TestStopBeforePublishingWithheldParts(t *testing.T) {
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Until("moduli")
 	number := s.Reader("alice").Machine.Number()
 	head := schema.Slot{Session: "keys-2026", Proto: schema.Keygen, Round: number, To: schema.All, From: "alice", Part: schema.HeadPart}
-	s.step("alice", head.Subject())
+	s.stepUntil("alice", head.Subject())
 	s.Play(map[string]int{"alice": 0})
 	s.Abort("bob", "", "the deadline has passed")
 	text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
@@ -107,8 +107,8 @@ func TestUnpublished(t *testing.T) {
 
 // If a member signs parts but never writes them, and the recipients abort, each recipient's export
 // passes verification.
-func TestNeverWritten(t *testing.T) {
-	s := newScene(t)
+func TestSignedPartsNeverWritten(t *testing.T) {
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(testbed.Everybody(2))
 	s.Log.Order = slices.DeleteFunc(s.Log.Order, func(subject string) bool {
@@ -130,8 +130,8 @@ func TestNeverWritten(t *testing.T) {
 // An excluded member cannot make the session fail verification by publishing a late head that does
 // not match its parts.
 func TestLateHead(t *testing.T) {
-	s := newScene(t)
-	lateHead(s)
+	s := newFixture(t)
+	playLateHead(s)
 	for _, reader := range []string{"audrey", "bob"} {
 		text, err := run(t, request{File: []string{s.export(reader+".rplog", reader)}})
 		if err != nil || !strings.Contains(text, "differs from what its sender signed") {
@@ -142,15 +142,15 @@ func TestLateHead(t *testing.T) {
 
 // playLateHead plays a session that excludes bob. His head arrives too late, and his parts differ
 // from the ones it lists.
-func lateHead(s *scene) {
+func playLateHead(s *fixture) {
 	s.BeginKeys()
 	s.Play(nil)
 	s.BeginRun()
 	s.Play(testbed.Everybody(6))
-	s.step("bob", "risk.run-2026.propagate.6.bob.bob.0")
+	s.stepUntil("bob", "risk.run-2026.propagate.6.bob.bob.0")
 	s.Play(map[string]int{"bob": 0})
 	s.Settle("alice", "charlie")
-	s.step("bob", "risk.run-2026.propagate.6.all.bob.head")
+	s.stepUntil("bob", "risk.run-2026.propagate.6.all.bob.head")
 	s.Play(map[string]int{"bob": 0})
 	for subject := range s.Log.Records {
 		if strings.HasPrefix(subject, "risk.run-2026.propagate.6.") && strings.Contains(subject, ".bob.0") {
@@ -161,8 +161,8 @@ func lateHead(s *scene) {
 
 // A single member cannot disrupt the audit of a propagation by starting a key generation with the
 // same ID.
-func TestSquatter(t *testing.T) {
-	s := finished(t)
+func TestSessionIDSquatting(t *testing.T) {
+	s := finishedFixture(t)
 	other := testbed.NewSessions(t)
 	other.BeginKeys()
 	other.Play(testbed.Everybody(1))
@@ -186,7 +186,7 @@ func TestSquatter(t *testing.T) {
 // A former consortium's session is recognized as such even if its threshold is too high for the
 // current consortium.
 func TestLargerConsortium(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
 		manifest, err := keygen.ReadManifest(data)
 		if err != nil {
@@ -206,16 +206,16 @@ func TestLargerConsortium(t *testing.T) {
 
 // A member's malformed first round neither prevents other sessions from being listed nor injects
 // terminal escape sequences into the list.
-func TestHostileBeginning(t *testing.T) {
+func TestListWithMalformedFirstRound(t *testing.T) {
 	const hostile = "\x1b[2J"
-	for name, begin := range map[string]func(s *scene){
-		"a page that is not there": func(s *scene) {
+	for name, begin := range map[string]func(s *fixture){
+		"a page that is not there": func(s *fixture) {
 			s.PerPage = map[string]int{"alice": 1}
 			s.BeginRun()
 			s.Play(map[string]int{"alice": 1, "bob": 0, "charlie": 0})
 			s.Log.Order = slices.DeleteFunc(s.Log.Order, func(subject string) bool { return subject == "risk.run-2026.propagate.0-1.all.alice.head" })
 		},
-		"an invalid manifest": func(s *scene) {
+		"an invalid manifest": func(s *fixture) {
 			s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
 				a, err := schema.Decode[schema.Announcement](data, len(data))
 				if err != nil {
@@ -228,7 +228,7 @@ func TestHostileBeginning(t *testing.T) {
 			s.Play(map[string]int{"alice": 1, "bob": 0, "charlie": 0})
 		},
 	} {
-		s := newScene(t)
+		s := newFixture(t)
 		s.BeginKeys()
 		s.Play(nil)
 		begin(s)
@@ -245,7 +245,7 @@ func TestHostileBeginning(t *testing.T) {
 // Renewing a bank's server credentials does not change its signing key, so exports from before and
 // after the renewal can be audited together.
 func TestRenewedAccess(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	before := s.export("before.rplog", "audrey")
 	ids, _ := testbed.KnownIdentities(t)
 	ids[1].Renew()
@@ -271,7 +271,7 @@ func TestRenewedAccess(t *testing.T) {
 
 // The report covers the bank's scores even if the key generation's file is given last.
 func TestFilesInAnyOrder(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	keys, run2 := s.exportOnly("keys.rplog", "alice", s.sessions()[0]), s.exportOnly("run.rplog", "alice", s.sessions()[1])
 	for _, files := range [][]string{{keys, run2}, {run2, keys}} {
 		text, err := run(t, request{File: files, As: "alice", Config: "alice.yaml", All: true})
@@ -292,9 +292,9 @@ func TestSeveralRuns(t *testing.T) {
 
 // If the bank's data have changed since the session, the audit reports the first changed row, where
 // it can identify one.
-func TestOtherData(t *testing.T) {
+func TestChangedData(t *testing.T) {
 	const accounts, transactions = "id,risk_score\nx,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\nx,alice,x,bob,10\n"
-	path := finished(t).export("alice.rplog", "alice")
+	path := finishedFixture(t).export("alice.rplog", "alice")
 	for name, c := range map[string]struct{ accounts, transactions, want string }{
 		"a score":             {"id,risk_score\nx,0.25\n", transactions, `other/accounts.csv:2: the score of "x" is 0.25, but was 0.500000000 in the session`},
 		"an account more":     {accounts + "y,0\n", transactions, "accounts.csv has 2 accounts, but had 1 in the session"},
@@ -319,7 +319,7 @@ func TestOtherData(t *testing.T) {
 // A member cannot make a finished session fail verification by appending a page that is not chained
 // to any of its heads.
 func TestLatePage(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	other := testbed.NewSessions(t)
 	other.PerPage = map[string]int{"bob": 1}
 	other.BeginKeys()
@@ -336,8 +336,8 @@ func TestLatePage(t *testing.T) {
 // not fail the audit.
 func TestHeadAfterLeaving(t *testing.T) {
 	const head = "risk.run-2026.propagate.6.all.bob.head"
-	late := finished(t).Log.Records[head]
-	s := newScene(t)
+	late := finishedFixture(t).Log.Records[head]
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(nil)
 	s.BeginRun()
@@ -353,16 +353,16 @@ func TestHeadAfterLeaving(t *testing.T) {
 
 // Changed data are detected even if the session was aborted before the bank wrote its own scores to
 // the log.
-func TestOtherDataWithoutScores(t *testing.T) {
+func TestChangedDataWithoutScores(t *testing.T) {
 	for _, ender := range []string{"alice", "bob"} {
-		s := newScene(t)
+		s := newFixture(t)
 		s.BeginKeys()
 		s.Play(nil)
 		s.BeginRun()
 		s.Play(testbed.Everybody(1))
 		s.Abort(ender, "", "the deadline has passed")
 		s.write("data/accounts.csv", "id,risk_score\nx,0.25\n")
-		refuted(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"},
+		checkRefuted(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"},
 			"the data differ from what alice used in the session: the log has no scores")
 	}
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // auditLive audits session directly from log, without exporting it.
-func (s *scene) live(session string, log bus.Log) *Report {
+func (s *fixture) auditLive(session string, log bus.Log) *Report {
 	s.T.Helper()
 	a := newAudit(Options{Session: session})
 	a.replayer.partTimeout = time.Millisecond
@@ -34,16 +34,16 @@ func (s *scene) live(session string, log bus.Log) *Report {
 // Auditing a live log gives the same results as auditing its export, and reads no part twice except
 // the manifests.
 func TestLive(t *testing.T) {
-	plays := maps.Clone(golden())
-	plays["a late head"] = lateHead
+	plays := maps.Clone(goldenSessions())
+	plays["a late head"] = playLateHead
 	for name, play := range plays {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			s := newFixture(t)
 			play(s)
 			path := s.export("x.rplog", "audrey")
 			for _, session := range s.sessions() {
 				read := make(map[string]int)
-				fromLog := s.live(session.ID, s.Store().Open(func(step mem.Step) error {
+				fromLog := s.auditLive(session.ID, s.Store().Open(func(step mem.Step) error {
 					if step.Op == mem.Get && step.Phase == mem.After && strings.HasPrefix(step.Subject, "risk."+session.ID+".") {
 						read[step.Subject]++
 					}
@@ -84,7 +84,7 @@ func TestInterruptedExport(t *testing.T) {
 }
 
 // An export that was started from a different log cannot be resumed.
-func TestOtherLog(t *testing.T) {
+func TestResumeExportFromDifferentLog(t *testing.T) {
 	err := errIncompleteExport(t.Context(), fmt.Errorf("x.rplog.part: risk.run.propagate.0.all.bob.head: %w", bus.ErrTaken))
 	if !errors.Is(err, bus.ErrTaken) || !strings.HasPrefix(err.Error(), "cannot resume an export that was started from a different log (remove its .part file): x.rplog.part: ") {
 		t.Error(err)
@@ -93,22 +93,22 @@ func TestOtherLog(t *testing.T) {
 
 // growingLog simulates a running session by appending more of the fixture's records on each call to
 // Tail.
-type growing struct {
+type growingLog struct {
 	bus.Log
-	s    *scene
-	next *int // index in s.Log.Order of the next record to append
-	by   int  // records to append per call to Tail
+	s         *fixture
+	next      *int // index in s.Log.Order of the next record to append
+	batchSize int  // records to append per call to Tail
 }
 
-func (l growing) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
-	if err := l.grow(ctx, l.by); err != nil {
+func (l growingLog) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
+	if err := l.grow(ctx, l.batchSize); err != nil {
 		return err
 	}
 	return l.Log.Tail(ctx, after, filter, record, caughtUp)
 }
 
 // grow appends up to n more records.
-func (l growing) grow(ctx context.Context, n int) error {
+func (l growingLog) grow(ctx context.Context, n int) error {
 	n = min(n, len(l.s.Log.Order)-*l.next)
 	for _, subject := range l.s.Log.Order[*l.next : *l.next+n] {
 		if err := l.Append(ctx, subject, l.s.Log.Records[subject]); err != nil {
@@ -120,13 +120,13 @@ func (l growing) grow(ctx context.Context, n int) error {
 }
 
 // A session that advances during the audit must not cause records to be reported as missing.
-func TestGrowing(t *testing.T) {
-	s := finished(t)
-	log := growing{mem.NewStore().Open(nil), s, new(int), 25}
+func TestLogGrowsDuringAudit(t *testing.T) {
+	s := finishedFixture(t)
+	log := growingLog{mem.NewStore().Open(nil), s, new(int), 25}
 	if err := log.grow(t.Context(), 3); err != nil { // alice has begun the session
 		t.Fatal(err)
 	}
-	r := s.live("keys-2026", log)
+	r := s.auditLive("keys-2026", log)
 	if one := r.Sessions[0]; !one.Unfinished || len(one.Findings) > 0 {
 		t.Errorf("%+v", one)
 	}
@@ -135,8 +135,8 @@ func TestGrowing(t *testing.T) {
 // With Options.Follow, the report includes every member's announcement, even if it was published
 // after the audit started.
 func TestFollow(t *testing.T) {
-	s := finished(t)
-	log := growing{mem.NewStore().Open(nil), s, new(int), len(s.Log.Order)}
+	s := finishedFixture(t)
+	log := growingLog{mem.NewStore().Open(nil), s, new(int), len(s.Log.Order)}
 	first := slices.Index(s.Log.Order, "risk.run-2026.propagate.0.all.alice.head")
 	if err := log.grow(t.Context(), first+1); err != nil {
 		t.Fatal(err)

@@ -15,9 +15,9 @@ import (
 
 // Whatever point the others have reached when a bank withdraws, the attempt passes verification and
 // nobody is blamed.
-func TestWithdrawalHolds(t *testing.T) {
+func TestWithdrawalPassesAudit(t *testing.T) {
 	long.NoRace(t)
-	s := newScene(t)
+	s := newFixture(t)
 	terms := s.Terms(s.Invite(""), "2026-01")
 	s.BeginAttempt(terms, 1)
 	s.Play(testbed.Everybody(6))

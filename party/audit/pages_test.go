@@ -17,7 +17,7 @@ import (
 
 // The audit accepts parts listed in pages just like parts listed in heads.
 func TestPages(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.PerPage = map[string]int{"bob": 1, "charlie": 2}
 	s.BeginKeys()
 	s.Play(nil)
@@ -33,20 +33,20 @@ func TestPages(t *testing.T) {
 
 // A missing page is reported as a finding and does not prevent the rest of the audit.
 func TestMissingPages(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.PerPage = map[string]int{"alice": 1}
 	s.BeginKeys()
 	s.Play(nil)
 	path := s.export("alice.rplog", "alice")
 	all := records(t, path)
 	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.keys-2026.keygen.0-1.all.alice.head" })
-	refuted(t, request{File: []string{refile(t, path, "changed.rplog", slices.Delete(all, i, i+1))}},
+	checkRefuted(t, request{File: []string{copyWithRecords(t, path, "changed.rplog", slices.Delete(all, i, i+1))}},
 		"in round 0 a head of alice is there, while here the page before it is missing")
 }
 
 // A replayed party writes the same pages as in the original session.
 func TestReplayWithPages(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.PerPage = map[string]int{"alice": 1}
 	s.BeginKeys()
 	s.Play(nil)

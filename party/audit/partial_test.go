@@ -12,7 +12,7 @@ import (
 )
 
 // dropRecords removes the records whose subject matches filter from the log.
-func (s *scene) lose(filter string) {
+func (s *fixture) dropRecords(filter string) {
 	s.T.Helper()
 	before := len(s.Log.Order)
 	s.Log.Order = slices.DeleteFunc(s.Log.Order, func(subject string) bool { return bus.Match(filter, subject) })
@@ -22,7 +22,7 @@ func (s *scene) lose(filter string) {
 }
 
 // auditAs returns an audit that reads the fixture's log as the party named reader.
-func (s *scene) connected(reader string, hook mem.Hook) *audit {
+func (s *fixture) auditAs(reader string, hook mem.Hook) *audit {
 	a := newAudit(Options{})
 	a.replayer.partTimeout = time.Millisecond
 	a.sources.list = []*source{{name: "the log", reader: reader, consortium: s.Consortium, log: s.Store().Open(hook)}}
@@ -35,8 +35,8 @@ func (s *scene) connected(reader string, hook mem.Hook) *audit {
 // this failure by signing an unneeded part.
 func TestExportOfALostPart(t *testing.T) {
 	const sealed = "risk.run-2026.propagate.2.bob.alice.0"
-	aborted := func(t *testing.T) *scene {
-		s := newScene(t)
+	aborted := func(t *testing.T) *fixture {
+		s := newFixture(t)
 		s.BeginKeys()
 		s.Play(nil)
 		s.BeginRun()
@@ -45,24 +45,24 @@ func TestExportOfALostPart(t *testing.T) {
 		return s
 	}
 	for name, c := range map[string]struct {
-		play         func(*testing.T) *scene
+		play         func(*testing.T) *fixture
 		lost, reader string
 		alone        bool
 		want         error
 	}{
-		"sealed":             {play: finished, lost: sealed, reader: "bob", want: ErrRefuted},
-		"without its key":    {play: finished, lost: sealed, reader: "bob", alone: true, want: ErrRefuted},
-		"sealed for another": {play: finished, lost: sealed, reader: "audrey"},
-		"broadcast": {play: finished, lost: "risk.run-2026.propagate.0.all.bob.0",
+		"sealed":             {play: finishedFixture, lost: sealed, reader: "bob", want: ErrRefuted},
+		"without its key":    {play: finishedFixture, lost: sealed, reader: "bob", alone: true, want: ErrRefuted},
+		"sealed for another": {play: finishedFixture, lost: sealed, reader: "audrey"},
+		"broadcast": {play: finishedFixture, lost: "risk.run-2026.propagate.0.all.bob.0",
 			reader: "audrey", want: ErrRefuted},
-		"of the key": {play: finished, lost: "risk.keys-2026.keygen.1.bob.alice.0",
+		"of the key": {play: finishedFixture, lost: "risk.keys-2026.keygen.1.bob.alice.0",
 			reader: "bob", want: ErrRefuted},
 		"never needed": {play: aborted, lost: sealed, reader: "bob"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := c.play(t)
-			s.lose(c.lost)
-			if err := s.connected(c.reader, nil).export(t.Context(), "run-2026", "run.rplog", c.alone); !errors.Is(err, c.want) {
+			s.dropRecords(c.lost)
+			if err := s.auditAs(c.reader, nil).export(t.Context(), "run-2026", "run.rplog", c.alone); !errors.Is(err, c.want) {
 				t.Errorf("export: %v, want %v", err, c.want)
 			}
 			files := []string{"run.rplog"}
@@ -79,9 +79,9 @@ func TestExportOfALostPart(t *testing.T) {
 // Sessions are discovered from their signed heads, so a session is listed even if all its manifests
 // are lost.
 func TestListWithoutManifests(t *testing.T) {
-	s := finished(t)
-	s.lose("risk.run-2026.propagate.0.all.*.0")
-	a := s.connected("audrey", nil)
+	s := finishedFixture(t)
+	s.dropRecords("risk.run-2026.propagate.0.all.*.0")
+	a := s.auditAs("audrey", nil)
 	list, _, err := a.replayer.list(t.Context(), a.sources.first(), time.Time{})
 	if err != nil || len(list) != 2 || !list[0].Holds || list[1].Holds || list[1].Session != "run-2026" {
 		t.Errorf("%v:\n%s", err, sessionTable(nil, list))
@@ -91,9 +91,9 @@ func TestListWithoutManifests(t *testing.T) {
 // If the log stops responding, listing returns the error rather than marking the session being
 // replayed as invalid.
 func TestListDuringAnOutage(t *testing.T) {
-	s, outage := finished(t), errors.New("no server answers")
+	s, outage := finishedFixture(t), errors.New("no server answers")
 	for _, session := range []string{"keys-2026", "run-2026"} {
-		a := s.connected("audrey", func(step mem.Step) error {
+		a := s.auditAs("audrey", func(step mem.Step) error {
 			if slot, _ := schema.ParseSubject(step.Subject); step.Op == mem.Get && slot.Session == session && slot.Round > 0 {
 				return outage
 			}

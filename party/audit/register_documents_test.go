@@ -45,7 +45,7 @@ func withDocuments(t *testing.T, from, old, new string) string {
 }
 
 // enlarged returns the fixture's consortium with two more members.
-func (s *scene) enlarged(t *testing.T) *config.Consortium {
+func (s *fixture) enlarged(t *testing.T) *config.Consortium {
 	publics := append([]config.Public{s.Consortium.Operator}, s.Consortium.Members...)
 	for _, name := range []string{"dave", "erin"} {
 		id, err := config.NewIdentity(name, config.Member, rand.Reader)
@@ -58,7 +58,7 @@ func (s *scene) enlarged(t *testing.T) *config.Consortium {
 }
 
 // writeInvitation writes an invitation with an edition for each consortium.
-func (s *scene) writeInvitation(t *testing.T, editions ...*config.Consortium) string {
+func (s *fixture) writeInvitation(t *testing.T, editions ...*config.Consortium) string {
 	s.write("template.yaml", "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
 		"periods: 1\niterations: 1\ndelta: 0.8\ncovers: MONTH\n")
 	v := new(config.Invitation)
@@ -73,7 +73,7 @@ func (s *scene) writeInvitation(t *testing.T, editions ...*config.Consortium) st
 }
 
 func TestChangedDocuments(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	file, later := s.export("x.rplog", "audrey"), s.enlarged(t)
 	for _, trusted := range []string{"", s.writeInvitation(t, s.Consortium, later)} {
 		_, err := run(t, request{File: []string{withDocuments(t, file, "bob", "bob")}, Consortium: trusted})
@@ -104,7 +104,7 @@ func TestChangedDocuments(t *testing.T) {
 // With five or more members, several thresholds are valid, so an altered threshold must be detected
 // by comparing it with the signed one.
 func TestChangedThreshold(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	five := s.enlarged(t)
 	known, err := config.Load(s.writeInvitation(t, five), config.ParseConsortium)
 	noError(t, err)
@@ -129,7 +129,7 @@ func TestChangedThreshold(t *testing.T) {
 // A bank's former identity recovers its key share for an old session. Supplying the wrong identity
 // is an ordinary error, not a finding against the bank.
 func TestFormerIdentity(t *testing.T) {
-	s := finished(t)
+	s := finishedFixture(t)
 	file := s.export("alice.rplog", "alice")
 	ids, _ := testbed.KnownIdentities(t)
 	renewed, err := config.NewIdentity("alice", config.Member, rand.Reader)

@@ -24,7 +24,7 @@ import (
 
 // resume restarts the named members on the log and runs each until its session ends, which may
 // append an abort.
-func (c *club) resume(names string) {
+func (c *monthFixture) resume(names string) {
 	for _, name := range names {
 		_, err := node.Run(c.Context(), node.Config{Log: c.log, Roster: c.terms.Consortium.Roster(),
 			Machine: c.machine(name, c.terms.Consortium), Logger: zerolog.Nop()})
@@ -34,12 +34,12 @@ func (c *club) resume(names string) {
 	}
 }
 
-func (c *club) attempt() party.Session {
+func (c *monthFixture) attempt() party.Session {
 	return party.Session{Proto: schema.Propagate, ID: attemptID, Roster: c.terms.Consortium.Roster()}
 }
 
 // Member c disrupts the attempt in round 3 by signing a head with round 0's transcript.
-func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
+func TestOneInvalidHeadCausesNoLastingDeviation(t *testing.T) {
 	abort := schema.Head{Abort: &schema.Abort{Reason: "no"}}
 	for name, lie := range map[string]struct {
 		round int
@@ -47,7 +47,7 @@ func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
 	}{"head": {3, schema.Head{}}, "head out of order": {9, schema.Head{}}, "abort": {3, abort},
 		"abort out of order": {9, abort}} {
 		t.Run(name, func(t *testing.T) {
-			c := newRegisterClub(t, "abc")
+			c := newRegisterFixture(t, "abc")
 			c.play("abc", "abc", 1, 3)
 			c.signAs('c', c.attempt().HeadSlot(lie.round, "c"), lie.head)
 			noError(t, c.register(2).Err()) // must pass already, since a and b may never return to abort
@@ -75,7 +75,7 @@ func TestOneFalseHeadIsNoLastingDeviation(t *testing.T) {
 }
 
 // copyLog appends to the log the given records whose slot satisfies keep.
-func (c *club) copyLog(from []bus.Record, keep func(schema.Slot) bool) {
+func (c *monthFixture) copyLog(from []bus.Record, keep func(schema.Slot) bool) {
 	for _, r := range from {
 		slot, err := schema.ParseSubject(r.Subject)
 		noError(c.T, err)
@@ -87,9 +87,9 @@ func (c *club) copyLog(from []bus.Record, keep func(schema.Slot) bool) {
 
 // Once scores have been sent, neither an invalid head nor a lost record can make a run look like a
 // harmless failed attempt.
-func TestSpoiledRunStaysADeviation(t *testing.T) {
+func TestCorruptedRunRemainsDeviation(t *testing.T) {
 	long.NoRace(t)
-	c := newRegisterClub(t, "abc")
+	c := newRegisterFixture(t, "abc")
 	c.play("abc", "abc", 1, toTheEnd)
 	described, err := session.Describe(t.Context(), c.log, c.attempt())
 	noError(t, err)
@@ -116,42 +116,42 @@ func TestSpoiledRunStaysADeviation(t *testing.T) {
 
 // claimRun starts the current session and has the members claim that they sent scores, so that it
 // counts as a run.
-func (c *club) run() {
+func (c *monthFixture) claimRun() {
 	c.sign("abc", "")
 	c.play("abc", "abc", 1, 1)
 	c.sign("abc", "", inState(schema.MonthSent))
 }
 
-func (c *club) repeat() {
-	c.invite(config.Amendment{Repeat: "2026-01"})
-	c.follow()
+func (c *monthFixture) repeat() {
+	c.addEdition(config.Amendment{Repeat: "2026-01"})
+	c.adoptTerms()
 }
 
 func TestRepeatWithoutItsEarlierRun(t *testing.T) {
 	for name, k := range map[string]struct {
-		first func(*club)
+		first func(*monthFixture)
 		runs  string
 	}{
-		"which is there":    {(*club).run, "2 of 2"},
-		"without a trace":   {func(*club) {}, "1+? of 2"},
-		"after some waited": {func(c *club) { c.sign("ab", "") }, "1+? of 2"},
-		"after an abort":    {func(c *club) { c.begin("abc", 1) }, "1+? of 2"},
-		"of a repeat": {func(c *club) {
-			c.run()
+		"which is there":    {(*monthFixture).claimRun, "2 of 2"},
+		"without a trace":   {func(*monthFixture) {}, "1+? of 2"},
+		"after some waited": {func(c *monthFixture) { c.sign("ab", "") }, "1+? of 2"},
+		"after an abort":    {func(c *monthFixture) { c.begin("abc", 1) }, "1+? of 2"},
+		"of a repeat": {func(c *monthFixture) {
+			c.claimRun()
 			c.repeat()
 		}, "2+? of 3"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newRegisterClub(t, "abc")
+			c := newRegisterFixture(t, "abc")
 			k.first(c)
 			c.repeat()
-			c.run()
+			c.claimRun()
 			for range 2 {
 				r := c.register(2)
 				if r.Months[0].runs() != k.runs || r.Total.Incomplete != (k.runs != "2 of 2") || r.Err() != nil {
 					t.Error(r.Text(true))
 				}
-				c.change() // a new edition cancels the repeat
+				c.changeTemplate() // a new edition cancels the repeat
 			}
 		})
 	}
@@ -161,9 +161,9 @@ func TestRepeatWithoutItsEarlierRun(t *testing.T) {
 // did not happen.
 func TestUnusedRunsAreUnknown(t *testing.T) {
 	long.NoRace(t)
-	c, saved := newRegisterClub(t, "abc"), t.TempDir()
-	c.change(withLine("max_runs: 2\n")...)
-	c.follow()
+	c, saved := newRegisterFixture(t, "abc"), t.TempDir()
+	c.changeTemplate(withLine("max_runs: 2\n")...)
+	c.adoptTerms()
 	c.play("abc", "abc", 1, toTheEnd)
 	c.save(saved)
 	var runs []string
@@ -176,7 +176,7 @@ func TestUnusedRunsAreUnknown(t *testing.T) {
 // Announcing more accounts than the ceiling allows is a deviation even if the announcement is
 // rejected. No scores are released, so the totals remain complete.
 func TestRefusedAnnouncement(t *testing.T) {
-	c := newClub(t, "abcd", lowCeiling)
+	c := newMonthFixture(t, "abcd", lowCeiling)
 	c.begin("abcd", 1)
 	if r := c.register(2); r.Err() == nil || r.Total.Incomplete {
 		t.Error(r.Text(true))
@@ -184,7 +184,7 @@ func TestRefusedAnnouncement(t *testing.T) {
 }
 
 func TestHeadsOfAnOpenMonth(t *testing.T) {
-	c := newRegisterClub(t, "abc")
+	c := newRegisterFixture(t, "abc")
 	c.sign("ab", "")
 	summary, saved := c.save(t.TempDir())
 	deadline := c.terms.Session.Deadline
@@ -198,7 +198,7 @@ func TestHeadsOfAnOpenMonth(t *testing.T) {
 		{"a", deadline, register.StateMissed},
 		{"o", deadline, register.StateMissed},
 	} {
-		a := c.on(3)
+		a := c.auditAt(3)
 		known := a.sources.first().known
 		a.sources.list, a.Evidence = nil, []string{t.TempDir()}
 		summary.Saver, saved[1].Time = k.saver, k.stored
@@ -216,12 +216,12 @@ func TestHeadsOfAnOpenMonth(t *testing.T) {
 // created.
 func TestFirstEditionThatNeverRan(t *testing.T) {
 	for from, want := range map[string]string{"2026-01": "[2026-01]", "2026-02": "[]"} {
-		c := newClub(t, "abc", "")
+		c := newMonthFixture(t, "abc", "")
 		c.invitation = new(config.Invitation)
-		c.invite(config.Amendment{Consortium: c.consortium("abc", 0), Servers: []string{"nats://127.0.0.1:1"},
+		c.addEdition(config.Amendment{Consortium: c.consortium("abc", 0), Servers: []string{"nats://127.0.0.1:1"},
 			Session: c.template(), Log: "NEVER"})
-		c.invite(config.Amendment{From: from, Log: "RISK"})
-		a := c.on(2)
+		c.addEdition(config.Amendment{From: from, Log: "RISK"})
+		a := c.auditAt(2)
 		survey := register.NewSurvey(a.sources.first().known)
 		noError(t, survey.Add(t.Context(), a.sources.first().forRegister()))
 		auditor := &config.Party{Name: "audrey", State: t.TempDir()}

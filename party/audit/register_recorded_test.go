@@ -34,7 +34,7 @@ func lastRound(records []bus.Record, roster *schema.Roster) (round int, before [
 // Tampering with saved heads is detected even if the forger recomputes the file's digest.
 func TestAlteredHeads(t *testing.T) {
 	long.NoRace(t)
-	c, honest := newRegisterClub(t, "abc"), t.TempDir()
+	c, honest := newRegisterFixture(t, "abc"), t.TempDir()
 	c.play("abc", "abc", 1, toTheEnd)
 	c.propose("abc", "", inState(schema.MonthDone))
 	summary, records := c.save(honest)
@@ -108,7 +108,7 @@ func TestAlteredHeads(t *testing.T) {
 }
 
 // However a session ended, an honest summary of its replay is consistent with its signed heads.
-func TestHonestRecordsFitTheirHeads(t *testing.T) {
+func TestReplaySummariesMatchHeads(t *testing.T) {
 	for _, name := range []string{"aborted", "blamed", "without-bob"} {
 		a := newAudit(Options{Files: []string{filepath.Join("testdata", name+".rplog")}})
 		defer a.close()

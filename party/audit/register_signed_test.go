@@ -18,12 +18,12 @@ func withLine(line string) []string { return []string{"version: 3\n", "version: 
 
 // changeTemplate adds an edition, effective from January, whose template has the given old, new
 // replacements. The members ignore it until adoptTerms is called.
-func (c *club) change(changes ...string) {
-	c.invite(config.Amendment{From: "2026-01", Session: c.template(changes...)})
+func (c *monthFixture) changeTemplate(changes ...string) {
+	c.addEdition(config.Amendment{From: "2026-01", Session: c.template(changes...)})
 }
 
 // sign is like propose, but uses the members' current session ID and edition.
-func (c *club) sign(signers, absent string, changes ...func(*schema.MonthEvent)) {
+func (c *monthFixture) sign(signers, absent string, changes ...func(*schema.MonthEvent)) {
 	c.propose(signers, absent, func(e *schema.MonthEvent) {
 		e.Session, e.Edition = c.terms.Session.ID, uint32(c.terms.Edition)
 		e.Time += 3600 // after the default grace period
@@ -34,15 +34,15 @@ func (c *club) sign(signers, absent string, changes ...func(*schema.MonthEvent))
 }
 
 // registers returns two registers: one built from the log and one from its saved heads.
-func (c *club) registers() []*Register {
+func (c *monthFixture) registers() []*Register {
 	folder := c.TempDir()
-	noError(c.T, saveHeads(c.Context(), c.on(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
+	noError(c.T, saveHeads(c.Context(), c.auditAt(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
 	return []*Register{c.register(2), c.offline(folder)}
 }
 
 // expectTerms checks that each register's first month has the terms status want, and that a
 // deviation is reported if and only if want is TermsOther.
-func (c *club) expectTerms(want string, registers ...*Register) {
+func (c *monthFixture) expectTerms(want string, registers ...*Register) {
 	c.Helper()
 	for _, r := range registers {
 		if r.Months[0].terms() != want || (r.Err() != nil) != (want == register.TermsOther) {
@@ -52,35 +52,35 @@ func (c *club) expectTerms(want string, registers ...*Register) {
 }
 
 // Each test case is a space-separated list of steps, run with members a to d and threshold 1.
-func TestRegisterGoesBySignedTerms(t *testing.T) {
+func TestRegisterUsesSignedTerms(t *testing.T) {
 	checked := inState(schema.MonthChecked)
-	steps := map[string]func(*club){
-		"share":       func(c *club) { c.change("0.5", "0.9") },
-		"undo":        func(c *club) { c.change() },
-		"ceiling":     func(c *club) { c.change(withLine(lowCeiling)...) },
-		"mean":        func(c *club) { c.change(withLine("mean_score: 0.01\n")...) },
-		"start_by":    func(c *club) { c.change(withLine(startBy)...) },
-		"postpone":    func(c *club) { c.change(withLine("start_by: 15d after MONTH\n")...) },
-		"join":        (*club).follow,
-		"depart":      func(c *club) { c.depart("0.5", "0.9") },
-		"check":       func(c *club) { c.sign("abcd", "", checked) },
-		"know3":       func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Edition = 3 }) },
-		"february":    func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Month = "2026-02" }) },
-		"sign":        func(c *club) { c.sign("abcd", "") },
-		"sign-d":      func(c *club) { c.sign("d", "") },
-		"sign-other":  func(c *club) { c.sign("abcd", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
-		"lie-d":       func(c *club) { c.sign("d", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
-		"sign-ab":     func(c *club) { c.sign("ab", "") },
-		"check-other": func(c *club) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Terms[0]++ }) },
-		"split":       func(c *club) { c.sign("cd", "", func(e *schema.MonthEvent) { e.Terms[1]++ }) },
-		"rename":      func(c *club) { c.change("run-MONTH", "other-MONTH") },
-		"sign-abc":    func(c *club) { c.sign("abc", "d") },
-		"begin":       func(c *club) { c.begin("abcd", 1) },
-		"begin-abc":   func(c *club) { c.begin("abc", 1) },
-		"sent":        func(c *club) { c.sign("abcd", "", inState(schema.MonthSent)) },
-		"key": func(c *club) {
+	steps := map[string]func(*monthFixture){
+		"share":       func(c *monthFixture) { c.changeTemplate("0.5", "0.9") },
+		"undo":        func(c *monthFixture) { c.changeTemplate() },
+		"ceiling":     func(c *monthFixture) { c.changeTemplate(withLine(lowCeiling)...) },
+		"mean":        func(c *monthFixture) { c.changeTemplate(withLine("mean_score: 0.01\n")...) },
+		"start_by":    func(c *monthFixture) { c.changeTemplate(withLine(startBy)...) },
+		"postpone":    func(c *monthFixture) { c.changeTemplate(withLine("start_by: 15d after MONTH\n")...) },
+		"join":        (*monthFixture).adoptTerms,
+		"depart":      func(c *monthFixture) { c.deviate("0.5", "0.9") },
+		"check":       func(c *monthFixture) { c.sign("abcd", "", checked) },
+		"know3":       func(c *monthFixture) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Edition = 3 }) },
+		"february":    func(c *monthFixture) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Month = "2026-02" }) },
+		"sign":        func(c *monthFixture) { c.sign("abcd", "") },
+		"sign-d":      func(c *monthFixture) { c.sign("d", "") },
+		"sign-other":  func(c *monthFixture) { c.sign("abcd", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"lie-d":       func(c *monthFixture) { c.sign("d", "", func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"sign-ab":     func(c *monthFixture) { c.sign("ab", "") },
+		"check-other": func(c *monthFixture) { c.sign("abcd", "", checked, func(e *schema.MonthEvent) { e.Terms[0]++ }) },
+		"split":       func(c *monthFixture) { c.sign("cd", "", func(e *schema.MonthEvent) { e.Terms[1]++ }) },
+		"rename":      func(c *monthFixture) { c.changeTemplate("run-MONTH", "other-MONTH") },
+		"sign-abc":    func(c *monthFixture) { c.sign("abc", "d") },
+		"begin":       func(c *monthFixture) { c.begin("abcd", 1) },
+		"begin-abc":   func(c *monthFixture) { c.begin("abc", 1) },
+		"sent":        func(c *monthFixture) { c.sign("abcd", "", inState(schema.MonthSent)) },
+		"key": func(c *monthFixture) {
 			c.ids['b'], _ = config.NewIdentity("b", config.Member, rand.NewChaCha8([32]byte{2}))
-			c.invite(config.Amendment{From: "2026-01", Consortium: c.consortium("abcd", 0)})
+			c.addEdition(config.Amendment{From: "2026-01", Consortium: c.consortium("abcd", 0)})
 		},
 	}
 	for want, stories := range map[string][]string{
@@ -107,7 +107,7 @@ func TestRegisterGoesBySignedTerms(t *testing.T) {
 	} {
 		for _, story := range stories {
 			t.Run(story, func(t *testing.T) {
-				c := newRegisterClub(t, "abcd")
+				c := newRegisterFixture(t, "abcd")
 				for step := range strings.FieldsSeq(story) {
 					steps[step](c)
 				}
@@ -123,9 +123,9 @@ func TestSignedTermsOfExports(t *testing.T) {
 	for line, want := range map[string]string{
 		"mean_score: 0.01\n": register.TermsUnsigned, ceilings: register.TermsAgreed,
 	} {
-		c, folder := newRegisterClub(t, "abcd"), t.TempDir()
-		c.change(withLine(line)...)
-		c.follow()
+		c, folder := newRegisterFixture(t, "abcd"), t.TempDir()
+		c.changeTemplate(withLine(line)...)
+		c.adoptTerms()
 		c.sign("abcd", "")
 		c.begin("abcd", 1)
 		noError(t, os.Rename(c.export(), filepath.Join(folder, "run.rplog")))
@@ -140,10 +140,10 @@ func TestSignedTermsOfExports(t *testing.T) {
 func TestTermsApplyUnderAnyAcceptedName(t *testing.T) {
 	for _, name := range []string{"pilot-2025-10-MONTH", "v2MONTH", "MONTH1-2026-02"} {
 		for _, suffix := range []string{"", "-try2"} {
-			play := func(line, present, absent string) *club {
-				c := newRegisterClub(t, "abcd")
-				c.change(append(withLine(line), "run-MONTH", name)...)
-				c.follow()
+			play := func(line, present, absent string) *monthFixture {
+				c := newRegisterFixture(t, "abcd")
+				c.changeTemplate(append(withLine(line), "run-MONTH", name)...)
+				c.adoptTerms()
 				c.terms.Session = c.terms.Session.Renamed(c.terms.Session.ID + suffix)
 				c.sign(present, absent)
 				c.play(present, present, 1, 1)
@@ -159,12 +159,12 @@ func TestTermsApplyUnderAnyAcceptedName(t *testing.T) {
 
 // If the members signed a limit of one run, a second run remains a deviation even if a later
 // edition allows it.
-func TestLaterEditionExcusesNoSecondRun(t *testing.T) {
-	for _, excuse := range []func(*club){(*club).repeat, func(c *club) { c.change(withLine("max_runs: 2\n")...) }} {
-		c := newRegisterClub(t, "abc")
-		c.run()
+func TestLaterEditionCannotAuthorizeSecondRun(t *testing.T) {
+	for _, excuse := range []func(*monthFixture){(*monthFixture).repeat, func(c *monthFixture) { c.changeTemplate(withLine("max_runs: 2\n")...) }} {
+		c := newRegisterFixture(t, "abc")
+		c.claimRun()
 		c.terms.Session = c.terms.Session.Renamed(attemptID + "-try2")
-		c.run()
+		c.claimRun()
 		excuse(c)
 		expectTexts(t, c.register(2).Deviations, "2 times")
 	}

@@ -14,7 +14,7 @@ import (
 
 // signAs signs head as the named member, using the session's initial transcript, and appends it at
 // slot.
-func (c *club) signAs(name rune, slot schema.Slot, head schema.Head) {
+func (c *monthFixture) signAs(name rune, slot schema.Slot, head schema.Head) {
 	head.Protocol = schema.Protocol6
 	record, err := c.party(name).SignNote(c.terms.Consortium.Roster(), slot, head)
 	noError(c.T, err)
@@ -36,7 +36,7 @@ func (l countedLog) Tail(ctx context.Context, after uint64, filter string,
 
 // addStrayAttempts has member d alone propose, start and abort attempts, and claim to have sent
 // scores in each.
-func (c *club) stray(attempts int) {
+func (c *monthFixture) addStrayAttempts(attempts int) {
 	for attempt := range attempts {
 		named := party.Session{Proto: schema.Propagate, ID: client.MonthTerms(c.terms).SessionOf(attempt + 1)}
 		inAttempt := func(e *schema.MonthEvent) { e.Session = named.ID }
@@ -51,8 +51,8 @@ func (c *club) stray(attempts int) {
 
 func TestStrayHeadsCostLinearTime(t *testing.T) {
 	const attempts = 30
-	c := newClub(t, "abcd", startBy)
-	c.stray(attempts)
+	c := newMonthFixture(t, "abcd", startBy)
+	c.addStrayAttempts(attempts)
 	log := countedLog{c.log, new(int)}
 	c.log = client.Reader(log)
 	for name, work := range map[string]func(*audit) error{
@@ -74,7 +74,7 @@ func TestStrayHeadsCostLinearTime(t *testing.T) {
 		},
 	} {
 		*log.scans = 0
-		noError(t, work(c.on(2)))
+		noError(t, work(c.auditAt(2)))
 		if *log.scans >= attempts {
 			t.Errorf("%s scans the log %d times", name, *log.scans)
 		}

@@ -26,27 +26,27 @@ const registerTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\ncover
 // toTheEnd is a round limit high enough to let any session finish.
 const toTheEnd = 1 << 20
 
-func newRegisterClub(t *testing.T, members string) *club {
-	c := newClub(t, members, "")
+func newRegisterFixture(t *testing.T, members string) *monthFixture {
+	c := newMonthFixture(t, members, "")
 	c.invitation = new(config.Invitation)
-	c.invite(config.Amendment{From: "2026-01", Consortium: c.consortium(members, 0),
+	c.addEdition(config.Amendment{From: "2026-01", Consortium: c.consortium(members, 0),
 		Servers: []string{"nats://127.0.0.1:1"}, Session: c.template()})
-	c.follow()
+	c.adoptTerms()
 	return c
 }
 
-func (c *club) template(changes ...string) string {
+func (c *monthFixture) template(changes ...string) string {
 	return c.write([]byte(strings.NewReplacer(changes...).Replace(registerTemplate)))
 }
 
 // addEdition amends the invitation. The members ignore the new edition until adoptTerms is called.
-func (c *club) invite(a config.Amendment) {
+func (c *monthFixture) addEdition(a config.Amendment) {
 	var err error
 	c.invitation, err = c.invitation.Amend(a)
 	noError(c.T, err)
 }
 
-func (c *club) follow() {
+func (c *monthFixture) adoptTerms() {
 	var err error
 	c.terms, err = c.invitation.Terms("2026-01")
 	noError(c.T, err)
@@ -54,23 +54,23 @@ func (c *club) follow() {
 
 // deviate makes the members use a session file that differs from the agreed template by the given
 // old, new replacements.
-func (c *club) depart(changes ...string) {
+func (c *monthFixture) deviate(changes ...string) {
 	var err error
 	c.terms.Session, err = config.LoadSession(c.template(append(changes, "MONTH", "2026-01")...))
 	noError(c.T, err)
 }
 
 // auditAt returns an audit of the log RISK whose clock is set to the first day of month in 2026.
-func (c *club) on(month time.Month) *audit {
-	a := c.onLog()
+func (c *monthFixture) auditAt(month time.Month) *audit {
+	a := c.logAudit()
 	a.now = func() time.Time { return time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC) }
 	a.replayer.now = a.now
 	a.sources.first().logName, a.sources.first().log = "RISK", testbed.Timed(c.log)
 	return a
 }
 
-func (c *club) register(month time.Month, folders ...string) *Register {
-	a := c.on(month)
+func (c *monthFixture) register(month time.Month, folders ...string) *Register {
+	a := c.auditAt(month)
 	defer a.close()
 	a.Evidence = folders
 	list, err := a.listMonths(c.Context(), a.sources.first().known, time.Time{})
@@ -79,8 +79,8 @@ func (c *club) register(month time.Month, folders ...string) *Register {
 }
 
 // offline builds the register as of 1 February from the evidence in folders, without the log.
-func (c *club) offline(folders ...string) *Register {
-	a := c.on(2)
+func (c *monthFixture) offline(folders ...string) *Register {
+	a := c.auditAt(2)
 	defer a.close()
 	known := a.sources.first().known
 	a.sources.list, a.Evidence = nil, folders
@@ -89,8 +89,8 @@ func (c *club) offline(folders ...string) *Register {
 	return list.Register
 }
 
-func (c *club) audited() *Session {
-	r, err := c.on(2).report(c.Context())
+func (c *monthFixture) audited() *Session {
+	r, err := c.auditAt(2).report(c.Context())
 	noError(c.T, err)
 	for _, text := range r.Sessions[0].Deviations {
 		if !strings.Contains(r.Text(false), text) || !strings.Contains(string(r.HTML()), text) {
@@ -114,30 +114,30 @@ func expectTexts(t *testing.T, got []string, fragments ...string) {
 }
 
 func TestRegisterComparesTerms(t *testing.T) {
-	later := func(informed string, a func(*club) config.Amendment) func(*club) {
-		return func(c *club) {
+	later := func(informed string, a func(*monthFixture) config.Amendment) func(*monthFixture) {
+		return func(c *monthFixture) {
 			c.sign("abc", "")
-			c.invite(a(c))
+			c.addEdition(a(c))
 			c.propose(informed, "", inState(schema.MonthChecked), func(e *schema.MonthEvent) { e.Edition = 2 })
 		}
 	}
-	share := func(c *club) config.Amendment {
+	share := func(c *monthFixture) config.Amendment {
 		return config.Amendment{From: "2026-01", Session: c.template("0.5", "0.1")}
 	}
-	log := func(*club) config.Amendment { return config.Amendment{From: "2026-01", Log: "NEXT"} }
-	key := func(c *club) config.Amendment {
+	log := func(*monthFixture) config.Amendment { return config.Amendment{From: "2026-01", Log: "NEXT"} }
+	key := func(c *monthFixture) config.Amendment {
 		old := c.ids['b']
 		defer func() { c.ids['b'] = old }()
 		c.ids['b'], _ = config.NewIdentity("b", config.Member, rand.NewChaCha8([32]byte{2}))
 		return config.Amendment{From: "2026-01", Consortium: c.consortium("abc", 0)}
 	}
 	for name, test := range map[string]struct {
-		before     func(*club)
+		before     func(*monthFixture)
 		terms      string
 		deviations []string
 	}{
-		"agreed": {func(*club) {}, register.TermsAgreed, nil},
-		"other parameters": {func(c *club) { c.depart("0.5", "0.9", "min_amount: 1", "min_amount: 2") },
+		"agreed": {func(*monthFixture) {}, register.TermsAgreed, nil},
+		"other parameters": {func(c *monthFixture) { c.deviate("0.5", "0.9", "min_amount: 1", "min_amount: 2") },
 			register.TermsOther,
 			[]string{"min_amount is 2, but the terms specify 1", "alert_share is 0.9, but the terms specify 0.5"}},
 		"a later edition":           {later("", share), register.TermsEarlier, nil},
@@ -146,14 +146,14 @@ func TestRegisterComparesTerms(t *testing.T) {
 		"a log replaced afterwards": {later("", log), register.TermsEarlier, nil},
 		"a log that was known as old": {later("ab", log), register.TermsOther,
 			[]string{"log RISK, but the terms specify NEXT"}},
-		"a retired key": {func(c *club) { c.invite(key(c)) }, register.TermsOther,
+		"a retired key": {func(c *monthFixture) { c.addEdition(key(c)) }, register.TermsOther,
 			[]string{"b signed with a retired key"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, folder := newRegisterClub(t, "abc"), t.TempDir()
+			c, folder := newRegisterFixture(t, "abc"), t.TempDir()
 			test.before(c)
 			c.begin("abc", 1)
-			noError(t, saveHeads(t.Context(), c.on(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
+			noError(t, saveHeads(t.Context(), c.auditAt(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
 			for _, r := range []*Register{c.register(2), c.offline(folder)} {
 				expectTexts(t, r.Deviations, test.deviations...)
 				if m := r.Months[0]; m.terms() != test.terms || m.Runs != 0 ||
@@ -172,7 +172,7 @@ func TestRegisterComparesTerms(t *testing.T) {
 
 func TestRegisterCountsRuns(t *testing.T) {
 	long.Test(t)
-	c := newRegisterClub(t, "abc")
+	c := newRegisterFixture(t, "abc")
 	c.play("abc", "abc", 1, toTheEnd)
 	c.repeat()
 	c.sign("abc", "")
@@ -182,7 +182,7 @@ func TestRegisterCountsRuns(t *testing.T) {
 		m.released("a") != "2" {
 		t.Error(r.Text(true))
 	}
-	c.depart("run-MONTH", "connectivity-test", "alert_share: 0.5", "max_runs: 3")
+	c.deviate("run-MONTH", "connectivity-test", "alert_share: 0.5", "max_runs: 3")
 	c.play("abc", "abc", 1, toTheEnd)
 	folder := t.TempDir()
 	c.save(folder)
@@ -201,14 +201,14 @@ func TestRegisterCountsRuns(t *testing.T) {
 	expectTexts(t, s.OtherRuns, "run-2026-01-2", "connectivity-test")
 	expectTexts(t, s.Deviations, "3 times")
 
-	a := c.on(2)
+	a := c.auditAt(2)
 	var said []string
 	a.Hooks.Progress = func(e client.Event) { said = append(said, e.Text) }
 	files := []string{filepath.Join(folder, "agreed.rplog"), filepath.Join(folder, "other.rplog")}
 	a.Month = "2026-01"
 	noError(t, a.export(t.Context(), "run-2026-01-2", files[0], false))
 	expectTexts(t, said[len(said)-1:], "run-2026-01, connectivity-test")
-	noError(t, c.onLog().export(t.Context(), "connectivity-test", files[1], false))
+	noError(t, c.logAudit().export(t.Context(), "connectivity-test", files[1], false))
 	for trusted, want := range map[string]string{
 		c.write(c.invitation.Marshal()): "run-2026-01-2",
 		"":                              "connectivity-test",
@@ -223,11 +223,11 @@ func TestRegisterCountsRuns(t *testing.T) {
 
 // Records written by a single member can neither cause a deviation nor add months to the register.
 func TestRegisterOfEmptyMonths(t *testing.T) {
-	c := newRegisterClub(t, "abc")
+	c := newRegisterFixture(t, "abc")
 	c.propose("ab", "", inState(schema.MonthReady))
 	c.propose("c", "", inState(schema.MonthDone))
 	c.propose("c", "", func(e *schema.MonthEvent) { e.Month = "9999-01" })
-	c.depart("run-MONTH", "mine", "0.5", "0.9")
+	c.deviate("run-MONTH", "mine", "0.5", "0.9")
 	c.play("c", "abc", 1, 1)
 	noError(t, c.log.Append(t.Context(), "risk.junk.propagate.0.all.c.head", []byte("junk")))
 	r := c.register(2)
@@ -235,7 +235,7 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 		fmt.Sprint(m.Ready) != "[a b]" {
 		t.Error(r.Text(true))
 	}
-	c.invite(config.Amendment{From: "2026-03", Log: "NEXT"})
+	c.addEdition(config.Amendment{From: "2026-03", Log: "NEXT"})
 	c.propose("b", "", inState(schema.MonthDone))
 	r = c.register(5)
 	var states []string
@@ -245,7 +245,7 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	expectTexts(t, states, heads.StatusLost, register.StateMissed, register.StateUnknown, register.StateUnknown)
 	expectTexts(t, r.Deviations, attemptID, "2026-02", "2026-03")
 
-	a := c.on(5)
+	a := c.auditAt(5)
 	list, err := a.listMonths(t.Context(), a.sources.first().known, time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC))
 	noError(t, err)
 	r = list.Register
@@ -257,7 +257,7 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 
 	// Months after Until cause no deviations, but the notes still mention their sessions.
 	until := func(month string) *Register {
-		a := c.on(5)
+		a := c.auditAt(5)
 		a.Until = month
 		list, err := a.listMonths(t.Context(), a.sources.first().known, time.Time{})
 		noError(t, err)
@@ -285,7 +285,7 @@ func TestRegisterTotals(t *testing.T) {
 }
 
 func TestRegisterOfOtherRosters(t *testing.T) {
-	c := newClub(t, "abcd", startBy)
+	c := newMonthFixture(t, "abcd", startBy)
 	c.propose("abc", "d")
 	c.begin("abc", 1)
 	r := c.register(2)
@@ -293,13 +293,13 @@ func TestRegisterOfOtherRosters(t *testing.T) {
 		fmt.Sprint(e.Absent) != "[d]" {
 		t.Error(r.Text(true))
 	}
-	c = newRegisterClub(t, "abcd")
+	c = newRegisterFixture(t, "abcd")
 	c.play("abc", "abc", 1, 2)
 	expectTexts(t, c.register(2).Deviations, "other members or keys", "ran without d")
 }
 
 func TestRegisterOfAFolder(t *testing.T) {
-	c, folder := newRegisterClub(t, "abc"), t.TempDir()
+	c, folder := newRegisterFixture(t, "abc"), t.TempDir()
 	c.begin("abc", 1)
 	for _, name := range []string{"one.rplog", "COPY.RPLOG", "run.zip"} {
 		noError(t, os.Rename(c.export(), filepath.Join(folder, name)))
@@ -313,7 +313,7 @@ func TestRegisterOfAFolder(t *testing.T) {
 	expectTexts(t, c.register(2, folder).Deviations)
 
 	c.log = mem.NewStore().Open(nil)
-	c.depart("run-MONTH", "trial", "covers: MONTH", "covers: <b>")
+	c.deviate("run-MONTH", "trial", "covers: MONTH", "covers: <b>")
 	c.play("abc", "abc", 1, 1)
 	noError(t, os.WriteFile(filepath.Join(folder, "R&D.rpheads"), nil, 0o600))
 	r = c.register(2, folder)
@@ -327,12 +327,12 @@ func TestRegisterOfAFolder(t *testing.T) {
 }
 
 func TestOneBankAddsNoMissedMonth(t *testing.T) {
-	c := newClub(t, "abc", "")
+	c := newMonthFixture(t, "abc", "")
 	c.invitation = new(config.Invitation)
-	c.invite(config.Amendment{Consortium: c.consortium("abc", 0), Servers: []string{"nats://127.0.0.1:1"},
+	c.addEdition(config.Amendment{Consortium: c.consortium("abc", 0), Servers: []string{"nats://127.0.0.1:1"},
 		Session: c.template()})
-	c.follow()
-	c.depart("run-MONTH", "mine", "covers: MONTH", "covers: 2019-03")
+	c.adoptTerms()
+	c.deviate("run-MONTH", "mine", "covers: MONTH", "covers: 2019-03")
 	c.play("c", "abc", 1, 1)
 	if r := c.register(2); r.Err() != nil || len(r.Months) != 1 || len(r.Outside) != 1 {
 		t.Error(r.Text(true))
@@ -341,10 +341,10 @@ func TestOneBankAddsNoMissedMonth(t *testing.T) {
 
 func TestRegisterOfARepeat(t *testing.T) {
 	long.NoRace(t)
-	c, folder := newRegisterClub(t, "abc"), t.TempDir()
+	c, folder := newRegisterFixture(t, "abc"), t.TempDir()
 	c.play("abc", "abc", 1, toTheEnd)
-	c.invite(config.Amendment{Repeat: "2026-01"})
-	c.follow()
+	c.addEdition(config.Amendment{Repeat: "2026-01"})
+	c.adoptTerms()
 	if r := c.register(2); r.Err() != nil || r.Months[0].State != register.StateOpen {
 		t.Error(r.Text(true))
 	}
@@ -352,13 +352,13 @@ func TestRegisterOfARepeat(t *testing.T) {
 	expectTexts(t, c.register(expired).Months[0].Deviations, "run-2026-01-2")
 
 	c.play("abc", "abc", 1, toTheEnd)
-	noError(t, c.onLog().export(t.Context(), "run-2026-01-2", filepath.Join(folder, "repeat.rplog"), false))
+	noError(t, c.logAudit().export(t.Context(), "run-2026-01-2", filepath.Join(folder, "repeat.rplog"), false))
 	expectTexts(t, c.offline(folder).Notes, "2026-01 was repeated", "for tests", "Exports")
 }
 
 func TestRegisterNotesDoubts(t *testing.T) {
-	c := newRegisterClub(t, "abc")
-	c.depart("20d", "21d")
+	c := newRegisterFixture(t, "abc")
+	c.deviate("20d", "21d")
 	c.play("abc", "abc", 1, 1)
 	e := c.register(2).Months[0].Sessions[0]
 	expectTexts(t, e.Deviations, "deadline is 2026-02-22")

@@ -9,7 +9,7 @@ import (
 	"riskprop/party/session"
 )
 
-func TestVerdictForPeople(t *testing.T) {
+func TestHumanReadableVerdict(t *testing.T) {
 	r := sampleReport(4, "")
 	const rest = "the propagation run-2026-q4 is complete and unchanged"
 	if r.Verdict != "It holds: "+rest {
@@ -42,7 +42,7 @@ func TestDisplayOutcome(t *testing.T) {
 	}
 }
 
-func TestFailureIsNoSuccess(t *testing.T) {
+func TestFailureIsNotShownAsSuccess(t *testing.T) {
 	r := abortedReport("the disk is full")
 	if page := string(r.HTML()); !strings.Contains(page, `class="verdict stopped"`) {
 		t.Error(page)

@@ -75,7 +75,7 @@ func TestPage(t *testing.T) {
 	for name, test := range map[string]struct {
 		report *Report
 		says   []string
-		silent string
+		omits  string
 	}{
 		"holds": {sampleReport(4, ""), []string{"The evidence is verified The propagation run-2026-q4 is complete",
 			"supplies its own public keys. To confirm who signed it, add --consortium", "charlie 16 s 4.0 s in scores.0.0", "waited 16 s for charlie"}, "ailed"},
@@ -96,8 +96,8 @@ func TestPage(t *testing.T) {
 					t.Errorf("the page does not say %q: %s", text, d.Text)
 				}
 			}
-			if strings.Contains(d.Text, test.silent) {
-				t.Errorf("the page says %q", test.silent)
+			if strings.Contains(d.Text, test.omits) {
+				t.Errorf("the page says %q", test.omits)
 			}
 			pagetest.Check(t, page)
 		})

@@ -99,7 +99,7 @@ func TestResaved(t *testing.T) {
 
 // The report tells a bank how many transactions the session's rules excluded and how many scores
 // they withheld.
-func TestLeftOut(t *testing.T) {
+func TestReportCountsExclusions(t *testing.T) {
 	s := &Session{Bank: &Bank{Party: "alice", Withheld: 2, opened: true, Peers: []Peer{{Peer: "bob", Agreed: 3, LeftOut: 4}}}}
 	text := strings.Join(s.exclusions(), "\n")
 	for _, want := range []string{"Transactions with bob: 3 counted.", " 4 of kinds that the session excludes.", "fewer foreign sources than min_sources: 2."} {

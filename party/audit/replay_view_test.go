@@ -34,7 +34,7 @@ func (r *recorder) faults() []Event {
 
 // auditWithView audits session id of the export at path with a recorder attached, and checks that
 // the result is the same without it.
-func watch(t *testing.T, path, id string) (*recorder, *Report, error) {
+func auditWithView(t *testing.T, path, id string) (*recorder, *Report, error) {
 	t.Helper()
 	view := new(recorder)
 	options := Options{Files: []string{path}, Session: id}
@@ -49,8 +49,8 @@ func watch(t *testing.T, path, id string) (*recorder, *Report, error) {
 }
 
 func TestViewShowsEveryRecordOnce(t *testing.T) {
-	s := finished(t)
-	view, report, err := watch(t, s.export("alice.rplog", "alice"), "")
+	s := finishedFixture(t)
+	view, report, err := auditWithView(t, s.export("alice.rplog", "alice"), "")
 	if err != nil || len(view.faults()) > 0 {
 		t.Fatal(err, view.faults())
 	}
@@ -93,7 +93,7 @@ func TestViewShowsEveryRecordOnce(t *testing.T) {
 
 // If a record is altered or lost, the view marks only that record as faulty and stops in its round.
 func TestViewMarksTheAlteredRecord(t *testing.T) {
-	path := finished(t).export("alice.rplog", "alice")
+	path := finishedFixture(t).export("alice.rplog", "alice")
 	all := records(t, path)
 	for i, r := range all {
 		if long.Sampled() && i%7 > 0 {
@@ -112,7 +112,7 @@ func TestViewMarksTheAlteredRecord(t *testing.T) {
 		for how, list := range map[string][]bus.Record{
 			"changed": changed, "lost": slices.Delete(slices.Clone(all), i, i+1),
 		} {
-			view, _, err := watch(t, refile(t, path, "changed.rplog", list), slot.Session)
+			view, _, err := auditWithView(t, copyWithRecords(t, path, "changed.rplog", list), slot.Session)
 			faults := view.faults()
 			if !errors.Is(err, ErrRefuted) || len(faults) != 1 || faults[0].Subject != r.Subject {
 				t.Errorf("%s %s: %v, with the marks %+v", r.Subject, how, err, faults)
@@ -127,7 +127,7 @@ func TestViewOfSessionsWithoutResult(t *testing.T) {
 	for name, want := range map[string]string{
 		"aborted": "abort bob", "blamed": "fault bob", "without-bob": "", "finished": "",
 	} {
-		view, _, err := watch(t, "testdata/"+name+".rplog", "")
+		view, _, err := auditWithView(t, "testdata/"+name+".rplog", "")
 		var got []string
 		for _, e := range view.faults() {
 			got = append(got, e.Kind, e.From)
@@ -141,8 +141,8 @@ func TestViewOfSessionsWithoutResult(t *testing.T) {
 // The view shows a damaged file's events up to the point of damage, and blames nobody for the
 // unreadable remainder.
 func TestViewOfADamagedFile(t *testing.T) {
-	path := finished(t).export("alice.rplog", "alice")
-	whole, _, _ := watch(t, path, "")
+	path := finishedFixture(t).export("alice.rplog", "alice")
+	whole, _, _ := auditWithView(t, path, "")
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func TestViewOfADamagedFile(t *testing.T) {
 			if err := os.WriteFile("damaged.rplog", damaged, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			view, report, err := watch(t, "damaged.rplog", "")
+			view, report, err := auditWithView(t, "damaged.rplog", "")
 			if !errors.Is(err, ErrRefuted) || report != nil || len(view.events) < shown {
 				t.Fatalf("damage at %d: %v after %d events", at, err, len(view.events))
 			}
@@ -191,7 +191,7 @@ func TestDecodePart(t *testing.T) {
 
 // stageWithRoutes returns a stage with the given byte count for each route. The route "a>b" leads
 // from a to b.
-func sending(members string, routes map[string]int64) Stage {
+func stageWithRoutes(members string, routes map[string]int64) Stage {
 	s := newStage(strings.Fields(members), 0, party.Plan{})
 	for text, bytes := range routes {
 		from, to, _ := strings.Cut(text, ">")
@@ -215,7 +215,7 @@ func TestRoute(t *testing.T) {
 		for text := range strings.FieldsSeq(routes) {
 			sizes[text] = 1
 		}
-		if got := sending("a b c d", sizes).Route(); got != want {
+		if got := stageWithRoutes("a b c d", sizes).Route(); got != want {
 			t.Errorf("%s: %q, want %q", routes, got, want)
 		}
 	}
@@ -223,7 +223,7 @@ func TestRoute(t *testing.T) {
 
 // In the expected SVG paths, the lanes for a, b, c and "all" are at x = 62, 188, 312 and 438.
 func TestDiagramDrawsArrowsBySize(t *testing.T) {
-	stage := sending("a b c", map[string]int64{"a>b": 5000, "a>c": 400, "c>a": 1, "b>all": 4000, "b>b": 1e9})
+	stage := stageWithRoutes("a b c", map[string]int64{"a>b": 5000, "a>c": 400, "c>a": 1, "b>all": 4000, "b>b": 1e9})
 	d := (&Session{members: stage.members, stages: []Stage{stage}}).diagram()
 	var got []string
 	for _, a := range d.Rows[0].Arrows {
@@ -238,11 +238,11 @@ func TestDiagramDrawsArrowsBySize(t *testing.T) {
 // In the moduli round, banks withhold their parts until all have signed. If one never signs, the
 // others' parts must not be reported as missing.
 func TestWithheldPartsAreNotMissing(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Until("moduli")
 	s.Play(map[string]int{"bob": s.Reader("bob").Machine.Number()})
-	view, report, _ := watch(t, s.export("waiting.rplog", "audrey"), "")
+	view, report, _ := auditWithView(t, s.export("waiting.rplog", "audrey"), "")
 	session := report.Sessions[0]
 	if last := session.Rounds[len(session.Rounds)-1]; last.Name != "moduli" || len(last.Heads) != 2 {
 		t.Fatalf("the last round is %+v", last)
@@ -256,7 +256,7 @@ func TestWithheldPartsAreNotMissing(t *testing.T) {
 // as lost.
 func TestViewOfAnAbsentBank(t *testing.T) {
 	const path = "testdata/without-bob.rplog"
-	view, _, _ := watch(t, path, "")
+	view, _, _ := auditWithView(t, path, "")
 	if !slices.ContainsFunc(view.events, func(e Event) bool { return e.Completes && strings.Contains(e.Note, "bob") }) {
 		t.Error("no event names bob as absent")
 	}
@@ -266,8 +266,8 @@ func TestViewOfAnAbsentBank(t *testing.T) {
 			continue
 		}
 		rest := slices.Delete(slices.Clone(all), i, i+1)
-		changed := refile(t, path, filepath.Join(t.TempDir(), "changed.rplog"), rest)
-		view, report, err := watch(t, changed, "")
+		changed := copyWithRecords(t, path, filepath.Join(t.TempDir(), "changed.rplog"), rest)
+		view, report, err := auditWithView(t, changed, "")
 		faults := view.faults()
 		if (err != nil) != (len(faults) == 1) || (err != nil && faults[0].From != "") ||
 			strings.Contains(report.Verdict, ".bob.head") {

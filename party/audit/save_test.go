@@ -10,9 +10,9 @@ import (
 )
 
 // save saves the log's heads to a file in folder and returns the file's contents.
-func (c *club) save(folder string) (summary evidence.Summary, records []bus.Record) {
+func (c *monthFixture) save(folder string) (summary evidence.Summary, records []bus.Record) {
 	path := filepath.Join(folder, "RISK.rpheads")
-	noError(c.T, saveHeads(c.Context(), c.onLog().replayer, path, "RISK"))
+	noError(c.T, saveHeads(c.Context(), c.logAudit().replayer, path, "RISK"))
 	f, err := evidence.OpenHeads(path, func(r bus.Record) error {
 		r.Data = append([]byte(nil), r.Data...)
 		records = append(records, r)
@@ -24,7 +24,7 @@ func (c *club) save(folder string) (summary evidence.Summary, records []bus.Reco
 }
 
 func TestSavedHeadsAreNeverLost(t *testing.T) {
-	c, folder := newClub(t, "abc", ""), filepath.Join(t.TempDir(), "retired")
+	c, folder := newMonthFixture(t, "abc", ""), filepath.Join(t.TempDir(), "retired")
 	expect := func(step string, files, records, replays int) {
 		summary, saved := c.save(folder)
 		paths, _ := filepath.Glob(filepath.Join(folder, "*"))

@@ -24,7 +24,7 @@ import (
 
 // copyWithRecords copies an export, replacing its records with list, and returns the destination
 // path.
-func refile(t *testing.T, from, to string, list []bus.Record) string {
+func copyWithRecords(t *testing.T, from, to string, list []bus.Record) string {
 	t.Helper()
 	if err := os.RemoveAll(to); err != nil {
 		t.Fatal(err)
@@ -62,9 +62,9 @@ func refile(t *testing.T, from, to string, list []bus.Record) string {
 //   - A log without its last heads looks like an unfinished session.
 func TestTampering(t *testing.T) {
 	long.Test(t)
-	for name, play := range golden() {
+	for name, play := range goldenSessions() {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			s := newFixture(t)
 			play(s)
 			path := s.export("alice.rplog", "alice")
 			all, last := records(t, path), s.Reader("alice").Machine.Number()
@@ -79,15 +79,15 @@ func TestTampering(t *testing.T) {
 				changed := append([]bus.Record{}, all...)
 				changed[i].Data = append([]byte{}, r.Data...)
 				changed[i].Data[len(r.Data)/2] ^= 1
-				text, err := run(t, request{File: []string{refile(t, path, "changed.rplog", changed)}})
+				text, err := run(t, request{File: []string{copyWithRecords(t, path, "changed.rplog", changed)}})
 				nearAbort := slot.Round >= last || (slot.Round == last-1 && slot.To == "bob")
 				uncovered := !s.Reader("alice").Machine.Done() && nearAbort
 				if (!errors.Is(err, ErrRefuted) && !uncovered) || !strings.Contains(text, r.Subject) {
 					t.Errorf("%s changed: %v in %s", r.Subject, err, text)
 				}
-				text, err = run(t, request{All: true, File: []string{refile(t, path, "changed.rplog", slices.Delete(slices.Clone(all), i, i+1))}})
-				placed := strings.Contains(text, strings.TrimSuffix(r.Subject, "head")) || strings.Contains(text, " waits for ")
-				detected := errors.Is(err, ErrRefuted) && placed
+				text, err = run(t, request{All: true, File: []string{copyWithRecords(t, path, "changed.rplog", slices.Delete(slices.Clone(all), i, i+1))}})
+				located := strings.Contains(text, strings.TrimSuffix(r.Subject, "head")) || strings.Contains(text, " waits for ")
+				detected := errors.Is(err, ErrRefuted) && located
 				deniesRelease := strings.Contains(text, "No scores were released")
 				if !uncovered && (!detected || deniesRelease) {
 					t.Errorf("%s dropped: %v in %s", r.Subject, err, text)
@@ -104,8 +104,8 @@ func isVote(r bus.Record) bool {
 }
 
 // TestMisplacedRecords audits exports with swapped, reordered or inserted records.
-func TestExchanges(t *testing.T) {
-	path := finished(t).export("alice.rplog", "alice")
+func TestMisplacedRecords(t *testing.T) {
+	path := finishedFixture(t).export("alice.rplog", "alice")
 	all := records(t, path)
 	find := func(subject string) int {
 		for i, r := range all {
@@ -149,7 +149,7 @@ func TestExchanges(t *testing.T) {
 			return list
 		}, "records are missing, or the members have seen different logs"},
 	} {
-		changed := refile(t, path, "changed.rplog", c.change(append([]bus.Record{}, all...)))
+		changed := copyWithRecords(t, path, "changed.rplog", c.change(append([]bus.Record{}, all...)))
 		text, err := run(t, request{File: []string{changed}})
 		if !strings.Contains(text+fmt.Sprint(err), c.want) {
 			t.Errorf("%s: %v in %s", name, err, text)
@@ -161,8 +161,8 @@ func TestExchanges(t *testing.T) {
 }
 
 // A cancelled audit returns without reading the whole file.
-func TestStopped(t *testing.T) {
-	path := finished(t).export("x.rplog", "audrey")
+func TestCancelledAudit(t *testing.T) {
+	path := finishedFixture(t).export("x.rplog", "audrey")
 	if err := os.Truncate(path, 20000); err != nil {
 		t.Fatal(err)
 	}
@@ -177,9 +177,9 @@ func TestStopped(t *testing.T) {
 
 // A member can truncate its export and append a signed abort. The report warns that no other member
 // signed that outcome, and a comparison with another export exposes the forgery.
-func TestForgedEnd(t *testing.T) {
-	whole := finished(t).export(filepath.Join(t.TempDir(), "whole.rplog"), "audrey")
-	s := newScene(t)
+func TestForgedAbort(t *testing.T) {
+	whole := finishedFixture(t).export(filepath.Join(t.TempDir(), "whole.rplog"), "audrey")
+	s := newFixture(t)
 	s.BeginKeys()
 	s.Play(nil)
 	s.BeginRun()
@@ -190,29 +190,29 @@ func TestForgedEnd(t *testing.T) {
 	if err != nil || !strings.Contains(text, "Note: Only alice has signed that run-2026 ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).") {
 		t.Errorf("%v in %s", err, text)
 	}
-	refuted(t, request{File: []string{"forged.rplog"}, Compare: whole}, "whole.rplog is missing head ")
+	checkRefuted(t, request{File: []string{"forged.rplog"}, Compare: whole}, "whole.rplog is missing head ")
 
 	all := records(t, whole)
-	refuted(t, request{File: []string{refile(t, whole, "cut.rplog", all[:len(all)-20])}}, "has not ended, or the file is missing later records: it waits for ")
+	checkRefuted(t, request{File: []string{copyWithRecords(t, whole, "cut.rplog", all[:len(all)-20])}}, "has not ended, or the file is missing later records: it waits for ")
 }
 
 // Timestamps are not signed, but a comparison with another export reveals changes to them.
-func TestOtherTimes(t *testing.T) {
-	whole := finished(t).export("whole.rplog", "audrey")
+func TestAlteredTimestamps(t *testing.T) {
+	whole := finishedFixture(t).export("whole.rplog", "audrey")
 	all := records(t, whole)
 	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.run-2026.propagate.3.all.bob.head" })
 	all[i].Time = all[i].Time.Add(time.Hour)
-	refuted(t, request{File: []string{refile(t, whole, "late.rplog", all)}, Compare: whole}, "risk.run-2026.propagate.3.all.bob.head) has a different time in late.rplog than in whole.rplog")
+	checkRefuted(t, request{File: []string{copyWithRecords(t, whole, "late.rplog", all)}, Compare: whole}, "risk.run-2026.propagate.3.all.bob.head) has a different time in late.rplog than in whole.rplog")
 }
 
 // An ignored record already appears in the report, so it is logged only with --verbose.
-func TestQuiet(t *testing.T) {
-	path := finished(t).export("x.rplog", "audrey")
+func TestIgnoredRecordLoggedOnlyIfVerbose(t *testing.T) {
+	path := finishedFixture(t).export("x.rplog", "audrey")
 	all := records(t, path)
 	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.run-2026.propagate.3.all.bob.head" })
 	all[i].Data = append([]byte{}, all[i].Data...)
 	all[i].Data[len(all[i].Data)/2] ^= 1
-	path = refile(t, path, "changed.rplog", all)
+	path = copyWithRecords(t, path, "changed.rplog", all)
 	for verbose, level := range map[bool]zerolog.Level{false: zerolog.WarnLevel, true: zerolog.DebugLevel} {
 		var logs strings.Builder
 		if _, err := Verify(t.Context(), Options{Files: []string{path}, Hooks: client.Hooks{Logger: zerolog.New(&logs).Level(level)}}); !errors.Is(err, ErrRefuted) {
@@ -226,9 +226,9 @@ func TestQuiet(t *testing.T) {
 
 // An abort that a member substitutes for its head fails verification if most members signed later
 // rounds. A single member's later head does not invalidate an abort.
-func TestInsertedEnd(t *testing.T) {
-	whole, s := insertEnd(t, 3)
-	refuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
+func TestInsertedAbort(t *testing.T) {
+	whole, s := insertAbort(t, 3)
+	checkRefuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
 		"run-2026 failed verification: the log has an end in round 3 (scores.1.0), and yet alice, bob and charlie have signed later rounds")
 
 	const later = "risk.run-2026.propagate.5.all.bob.head"
@@ -240,17 +240,17 @@ func TestInsertedEnd(t *testing.T) {
 
 // Inserting an abort cannot hide that scores were decrypted if the export still contains every
 // member's partial decryptions.
-func TestEndInsertedBeforeOpening(t *testing.T) {
-	whole, _ := insertEnd(t, 5)
-	refuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
+func TestAbortInsertedBeforeDecryption(t *testing.T) {
+	whole, _ := insertAbort(t, 5)
+	checkRefuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
 		"the log has an end in round 5 (final), and yet alice, bob and charlie have signed later rounds")
 }
 
 // insertAbort returns two sessions: a finished one in which alice's head for round is replaced with
 // an abort, and one that she really aborted in that round.
-func insertEnd(t *testing.T, round int) (whole, ended *scene) {
+func insertAbort(t *testing.T, round int) (whole, ended *fixture) {
 	head := fmt.Sprintf("risk.run-2026.propagate.%d.all.alice.head", round)
-	whole, ended = finished(t), newScene(t)
+	whole, ended = finishedFixture(t), newFixture(t)
 	ended.BeginKeys()
 	ended.Play(nil)
 	ended.BeginRun()

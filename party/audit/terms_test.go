@@ -40,7 +40,7 @@ const (
 
 // monthFixture is a test consortium with one month on its log. Each member has a one-letter name
 // and two accounts.
-type club struct {
+type monthFixture struct {
 	*testing.T
 	ids        map[rune]*config.Identity
 	invitation *config.Invitation
@@ -48,8 +48,8 @@ type club struct {
 	log        bus.Log
 }
 
-func newClub(t *testing.T, members, template string) *club {
-	c := &club{T: t, ids: make(map[rune]*config.Identity), invitation: new(config.Invitation),
+func newMonthFixture(t *testing.T, members, template string) *monthFixture {
+	c := &monthFixture{T: t, ids: make(map[rune]*config.Identity), invitation: new(config.Invitation),
 		log: mem.NewStore().Open(nil)}
 	random := rand.NewChaCha8([32]byte{1})
 	for _, name := range "o" + members {
@@ -65,7 +65,7 @@ func newClub(t *testing.T, members, template string) *club {
 	return c
 }
 
-func (c *club) consortium(members string, threshold int) *config.Consortium {
+func (c *monthFixture) consortium(members string, threshold int) *config.Consortium {
 	var publics []config.Public
 	for _, name := range "o" + members {
 		publics = append(publics, c.ids[name].Public())
@@ -75,13 +75,13 @@ func (c *club) consortium(members string, threshold int) *config.Consortium {
 	return consortium
 }
 
-func (c *club) write(data []byte) string {
+func (c *monthFixture) write(data []byte) string {
 	path := filepath.Join(c.TempDir(), "file")
 	noError(c.T, os.WriteFile(path, data, 0o600))
 	return path
 }
 
-func (c *club) amend(members, template string) {
+func (c *monthFixture) amend(members, template string) {
 	template += "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 512\n" +
 		"method: neighbourhood\nmin_amount: 1\nalert_share: 0.5\ngrace: 10m\n"
 	var err error
@@ -95,7 +95,7 @@ func (c *club) amend(members, template string) {
 // propose appends an event from each of signers and returns the last. Unless modified by changes,
 // it is a MonthStarting event dated at the earliest time that allows starting without the absent
 // members.
-func (c *club) propose(signers, absent string, changes ...func(*schema.MonthEvent)) (last evidence.Event) {
+func (c *monthFixture) propose(signers, absent string, changes ...func(*schema.MonthEvent)) (last evidence.Event) {
 	e := schema.MonthEvent{Month: "2026-01", State: schema.MonthStarting, Session: attemptID, Edition: 1,
 		Terms: c.terms.Digest, Time: time.Date(2026, 2, 6, 0, 10, 0, 0, time.UTC).Unix()}
 	for _, name := range absent {
@@ -113,11 +113,11 @@ func (c *club) propose(signers, absent string, changes ...func(*schema.MonthEven
 	return last
 }
 
-func early(e *schema.MonthEvent) { e.Time-- }
+func oneSecondEarly(e *schema.MonthEvent) { e.Time-- }
 
 // play runs players, a subset of the roster members, until they reach round or cannot continue.
 // They do not enforce ceilings.
-func (c *club) play(players, members string, threshold, round int) {
+func (c *monthFixture) play(players, members string, threshold, round int) {
 	consortium := c.consortium(members, threshold)
 	log := partytest.NewLog(consortium.Roster()) // no replay: these tests audit the log themselves
 	var readers []*partytest.Reader
@@ -139,7 +139,7 @@ func (c *club) play(players, members string, threshold, round int) {
 	}
 }
 
-func (c *club) machine(name rune, consortium *config.Consortium) *party.Machine {
+func (c *monthFixture) machine(name rune, consortium *config.Consortium) *party.Machine {
 	roster := consortium.Roster()
 	manifest, err := c.terms.Session.PropagateManifest(consortium, [32]byte{})
 	noError(c.T, err)
@@ -152,7 +152,7 @@ func (c *club) machine(name rune, consortium *config.Consortium) *party.Machine 
 	return m
 }
 
-func (c *club) party(name rune) *party.Identity {
+func (c *monthFixture) party(name rune) *party.Identity {
 	id, err := c.ids[name].Party()
 	noError(c.T, err)
 	return id
@@ -160,7 +160,7 @@ func (c *club) party(name rune) *party.Identity {
 
 // begin plays the first round and then has member a withdraw. This cheaply produces a session that
 // passes verification.
-func (c *club) begin(members string, threshold int) {
+func (c *monthFixture) begin(members string, threshold int) {
 	c.play(members, members, threshold, 1)
 	slot := party.Session{Proto: schema.Propagate, ID: attemptID}.HeadSlot(1, "a")
 	transcript := schema.InitialTranscript(slot.Proto, slot.Session, c.consortium(members, 0).Roster())
@@ -168,7 +168,7 @@ func (c *club) begin(members string, threshold int) {
 }
 
 // logAudit returns an audit that reads the attempt directly from the log.
-func (c *club) onLog() *audit {
+func (c *monthFixture) logAudit() *audit {
 	known, err := config.ParseConsortium("invitation", c.invitation.Marshal())
 	noError(c.T, err)
 	a := newAudit(Options{Session: attemptID})
@@ -178,17 +178,17 @@ func (c *club) onLog() *audit {
 	return a
 }
 
-func (c *club) export() string {
+func (c *monthFixture) export() string {
 	path := filepath.Join(c.TempDir(), "run.rplog")
-	noError(c.T, c.onLog().export(c.Context(), attemptID, path, false))
+	noError(c.T, c.logAudit().export(c.Context(), attemptID, path, false))
 	return path
 }
 
 // reports audits the log, the export alone, and the export with the invitation. It checks that each
 // audit's error matches want and returns the three reports.
-func (c *club) reports(want error) []*Report {
+func (c *monthFixture) reports(want error) []*Report {
 	c.Helper()
-	r, err := c.onLog().report(c.Context())
+	r, err := c.logAudit().report(c.Context())
 	noError(c.T, err)
 	reports := []*Report{r}
 	for _, trusted := range []string{"", c.write(c.invitation.Marshal())} {
@@ -203,7 +203,7 @@ func (c *club) reports(want error) []*Report {
 			c.Errorf("report %d: %s", i, r.Verdict)
 		}
 	}
-	a := c.onLog()
+	a := c.logAudit()
 	list, _, err := a.replayer.list(c.Context(), a.sources.first(), time.Time{})
 	if err != nil || len(list) != 1 || list[0].Holds != (want == nil) {
 		c.Errorf("listed: %v, %v", list, err)
@@ -212,7 +212,7 @@ func (c *club) reports(want error) []*Report {
 }
 
 // forge copies an export, applying change to its metadata, and returns the copy's path.
-func (c *club) forge(from string, change func(*evidence.File)) string {
+func (c *monthFixture) forge(from string, change func(*evidence.File)) string {
 	f, err := evidence.Open(from, nil)
 	noError(c.T, err)
 	defer f.Log.Close()
@@ -232,13 +232,13 @@ func (c *club) forge(from string, change func(*evidence.File)) string {
 
 // A month that legitimately ran without one bank passes the audit, despite a later edition and
 // conflicting records from one member and the absent bank.
-func TestSubsetHolds(t *testing.T) {
+func TestSubsetPassesAudit(t *testing.T) {
 	long.NoRace(t)
-	c := newClub(t, "abcd", startBy+ceilings)
-	c.propose("a", "c", early)
+	c := newMonthFixture(t, "abcd", startBy+ceilings)
+	c.propose("a", "c", oneSecondEarly)
 	c.propose("ac", "d")
 	c.propose("abd", "c")
-	c.propose("a", "c", early)
+	c.propose("a", "c", oneSecondEarly)
 	c.play("c", "abcd", 1, 1)
 	c.play("abd", "abd", 1, 1<<20)
 	c.amend("abcd", startBy+strings.Replace(ceilings, "2", "1", 1))
@@ -279,13 +279,13 @@ func TestSubsetBreaksTerms(t *testing.T) {
 		"s < 2t+1":          {"", "abcd", "ef", 1, nil, ErrRefuted},
 		"2s-n = t+1":        {"threshold: 1\n", "abcd", "ef", 1, nil, nil},
 		"2s-n = t":          {"threshold: 1\n", "abc", "de", 1, nil, ErrRefuted},
-		"a second early":    {"", "abc", "d", 1, early, ErrRefuted},
+		"a second early":    {"", "abc", "d", 1, oneSecondEarly, ErrRefuted},
 		"only ready": {"", "abc", "d", 1,
 			func(e *schema.MonthEvent) { e.State, e.Absent = schema.MonthReady, 0 }, ErrRefuted},
 		"another roster": {"", "abc", "d", 1, func(e *schema.MonthEvent) { e.Absent = 2 }, ErrRefuted},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newClub(t, k.members+k.absent, startBy+k.template)
+			c := newMonthFixture(t, k.members+k.absent, startBy+k.template)
 			c.propose(k.members[1:], k.absent)
 			if k.change == nil {
 				k.change = func(*schema.MonthEvent) {}
@@ -298,11 +298,11 @@ func TestSubsetBreaksTerms(t *testing.T) {
 }
 
 func TestForgedTerms(t *testing.T) {
-	c := newClub(t, "abcd", startBy+ceilings)
+	c := newMonthFixture(t, "abcd", startBy+ceilings)
 	c.propose("abc", "d")
 	c.begin("abc", 1)
 	file, invitation := c.export(), c.write(c.invitation.Marshal())
-	other := newClub(t, "abcd", startBy)
+	other := newMonthFixture(t, "abcd", startBy)
 	resign := func(change func(*schema.MonthEvent)) func(*evidence.File) {
 		return func(f *evidence.File) { f.Terms.Events[0] = c.propose("a", "d", change) }
 	}
@@ -382,7 +382,7 @@ func TestCeilings(t *testing.T) {
 		"only a liar signs":       {ceilings, "a", "", 0, 1, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newClub(t, "abcd", k.template)
+			c := newMonthFixture(t, "abcd", k.template)
 			c.propose(k.signers, "")
 			c.begin("abcd", 1)
 			if k.later != "" {
@@ -410,9 +410,9 @@ func TestCeilings(t *testing.T) {
 // An audit that follows a session started by a single bank switches rosters when the other banks
 // start without it.
 func TestFollowSubset(t *testing.T) {
-	c := newClub(t, "abcdef", startBy+"threshold: 1\n")
+	c := newMonthFixture(t, "abcdef", startBy+"threshold: 1\n")
 	c.play("f", "abcdef", 1, 1)
-	a := c.onLog()
+	a := c.logAudit()
 	a.Follow = true
 	calls := 0
 	a.replayer.trace.Follow = func(ctx context.Context, tracker *session.Tracker, _ func() (jet.Outage, bool)) error {
@@ -433,7 +433,7 @@ func TestFollowSubset(t *testing.T) {
 // all members agreed to them.
 func TestTermsThatASubsetMadeUp(t *testing.T) {
 	long.NoRace(t)
-	c := newClub(t, "abcde", "")
+	c := newMonthFixture(t, "abcde", "")
 	consortium, invitation := c.write(c.terms.Consortium.Marshal()), c.write(c.invitation.Marshal())
 	c.amend("abcde", startBy+"threshold: 1\n")
 	c.propose("abcd", "e")
@@ -451,9 +451,9 @@ func TestTermsThatASubsetMadeUp(t *testing.T) {
 
 // An export stripped of its terms could belong to an edition that had no ceilings, so exceeding a
 // ceiling causes only a warning.
-func TestStrippedCeilingsAreNamed(t *testing.T) {
+func TestStrippedCeilingsCauseWarning(t *testing.T) {
 	long.NoRace(t)
-	c := newClub(t, "abcd", startBy)
+	c := newMonthFixture(t, "abcd", startBy)
 	c.amend("abcd", startBy+strings.Replace(ceilings, "2", "1", 1))
 	c.propose("abcd", "")
 	c.begin("abcd", 1)

@@ -77,7 +77,7 @@ func (f *folder) files() ledger.Files {
 // digests returns l's cached digest and one recomputed from its content.
 func digests(l *ledger.Ledger) [2][32]byte { return [2][32]byte{l.Digest(), new(*l).Digest()} }
 
-func TestLedgerFollowsItsSources(t *testing.T) {
+func TestLedgerCacheInvalidation(t *testing.T) {
 	f := newFolder(t, 1)
 	rules, banks := ledger.Rules{Reconcile: true}.Itemized().Compacted(), []string{"alice", "bob"}
 	for _, step := range []struct {

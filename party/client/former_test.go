@@ -16,19 +16,19 @@ import (
 
 // identitySet holds test identities keyed by letter. An upper-case letter has the same name as its
 // lower-case form, but different keys.
-type letters struct {
+type identitySet struct {
 	*testing.T
 	identities map[rune]*config.Identity
 }
 
-func (l letters) check(err error) {
+func (l identitySet) check(err error) {
 	l.Helper()
 	if err != nil {
 		l.Fatal(err)
 	}
 }
 
-func (l letters) identity(letter rune, role config.Role) *config.Identity {
+func (l identitySet) identity(letter rune, role config.Role) *config.Identity {
 	if l.identities[letter] == nil {
 		id, err := config.NewIdentity(strings.ToLower(string(letter)), role, rand.Reader)
 		l.check(err)
@@ -37,7 +37,7 @@ func (l letters) identity(letter rune, role config.Role) *config.Identity {
 	return l.identities[letter]
 }
 
-func (l letters) consortium(members string) *config.Consortium {
+func (l identitySet) consortium(members string) *config.Consortium {
 	publics := []config.Public{l.identity('o', config.Operator).Public()}
 	for _, letter := range members {
 		publics = append(publics, l.identity(letter, config.Member).Public())
@@ -49,7 +49,7 @@ func (l letters) consortium(members string) *config.Consortium {
 
 // invite builds an invitation and returns its consortium. Each edition is written as
 // "month:members", such as "2025-01:abc".
-func (l letters) invite(editions ...string) *config.Consortium {
+func (l identitySet) invite(editions ...string) *config.Consortium {
 	template := filepath.Join(l.TempDir(), "template.yaml")
 	l.check(os.WriteFile(template, []byte("version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
 		"periods: 1\niterations: 1\ndelta: 0.8\ncovers: MONTH\nthreshold: 1\nstart_by: 2025-06-01T00:00:00Z\n"), 0o600))
@@ -68,7 +68,7 @@ func (l letters) invite(editions ...string) *config.Consortium {
 
 // begin appends first-round heads to log. In heads, "ab:abc" means that a and b each sign a head
 // for the roster abc.
-func (l letters) begin(log bus.Log, session, heads string) {
+func (l identitySet) begin(log bus.Log, session, heads string) {
 	for group := range strings.FieldsSeq(heads) {
 		signers, members, _ := strings.Cut(group, ":")
 		for _, letter := range signers {
@@ -85,7 +85,7 @@ func (l letters) begin(log bus.Log, session, heads string) {
 }
 
 func TestConsortiumOf(t *testing.T) {
-	l := letters{t, make(map[rune]*config.Identity)}
+	l := identitySet{t, make(map[rune]*config.Identity)}
 	known := l.invite("2025-01:abc", "2025-02:abcdefg", "2025-03:aBc", "2025-04:def")
 	for name, c := range map[string]struct{ session, heads, want string }{
 		"not begun":                       {"run-2025-01", "", "abc"},
@@ -114,7 +114,7 @@ func TestConsortiumOf(t *testing.T) {
 
 // propose appends MonthStarting events to log. In events, "ab:d" means that a and b propose to
 // start without d.
-func (l letters) propose(log bus.Log, terms config.Terms, session, events string) {
+func (l identitySet) propose(log bus.Log, terms config.Terms, session, events string) {
 	roster := terms.Consortium.Roster()
 	for group := range strings.FieldsSeq(events) {
 		signers, absent, _ := strings.Cut(group, ":")
@@ -133,7 +133,7 @@ func (l letters) propose(log bus.Log, terms config.Terms, session, events string
 }
 
 func TestConsortiumOfSubset(t *testing.T) {
-	l := letters{t, make(map[rune]*config.Identity)}
+	l := identitySet{t, make(map[rune]*config.Identity)}
 	const session = "run-2025-02-try2"
 	known := l.invite("2025-01:abcd", "2025-02:abcde")
 	amended := l.invite("2025-01:abcd", "2025-02:abcde", "2025-02:aBcdef")
@@ -171,7 +171,7 @@ func TestConsortiumOfSubset(t *testing.T) {
 // Reader skips the Get request for a member that has published no heads, but finds that member's
 // first head once it appears.
 func TestReader(t *testing.T) {
-	l := letters{t, make(map[rune]*config.Identity)}
+	l := identitySet{t, make(map[rune]*config.Identity)}
 	store := mem.NewStore()
 	asked := false
 	log := Reader(store.Open(func(step mem.Step) error {

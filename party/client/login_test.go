@@ -115,7 +115,7 @@ func TestLogins(t *testing.T) {
 
 // A party that expects its own NATS account but is placed in a shared one gets an error about
 // missing imports, unless a subject mapping replaces them.
-func TestOneAccountWithoutTheChoice(t *testing.T) {
+func TestUndeclaredSharedAccount(t *testing.T) {
 	id, err := config.NewIdentity("alice", config.Member, rand.Reader)
 	check(t, err)
 	for mappings, works := range map[string]bool{"": false, `mappings: {"RISK.API.>": "$JS.API.>"}`: true} {

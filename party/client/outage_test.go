@@ -25,22 +25,22 @@ func TestOutageReporter(t *testing.T) {
 		}
 		return *down, true
 	}}
-	pass := func(from, to int) {
+	advance := func(from, to int) {
 		for s := from; s < to; s++ {
 			r.tick(start.Add(time.Duration(s) * time.Second))
 		}
 	}
-	pass(0, 5)
+	advance(0, 5)
 	down = &jet.Outage{Err: errors.New("nobody"), Since: start.Add(4500 * time.Millisecond)}
-	pass(5, 6)
+	advance(5, 6)
 	down = nil
-	pass(6, 10) // the outage was too short to be reported
+	advance(6, 10) // the outage was too short to be reported
 	down = &jet.Outage{Err: errors.New("nobody"), Since: start.Add(10 * time.Second)}
-	pass(10, 25)
+	advance(10, 25)
 	down.Err = errors.New("refused")
-	pass(25, 30)
+	advance(25, 30)
 	down = nil
-	pass(30, 40)
+	advance(30, 40)
 	const want = "  no answer from the log for 1s, still retrying: nobody\n  no answer from the log for 10s, still retrying\n  no answer from the log for 19s, still retrying: refused\n  the log answers again, after 20s\n"
 	if out.String() != want {
 		t.Errorf("said\n%swant\n%s", &out, want)

@@ -22,7 +22,7 @@ func parseLabels(labels, format string) (*ledger.Journal, error) {
 		ledger.File{Name: "L.yaml", Data: []byte(format)})
 }
 
-func TestExportOfACaseSystem(t *testing.T) {
+func TestParseLabelsFromCaseSystemExport(t *testing.T) {
 	j, err := parseLabels(caseExport, caseFormat)
 	if err != nil || j.Err() != nil || j.DateErr() != nil {
 		t.Fatal(err, j)

@@ -45,7 +45,7 @@ func TestFileChangesBetweenPasses(t *testing.T) {
 
 // Read errors must be sticky: protocol 4 falls back to a second parser after an error, and that
 // parser must not succeed if the cause was an I/O failure.
-func TestReadErrorsLast(t *testing.T) {
+func TestReadErrorsAreSticky(t *testing.T) {
 	path := filepath.Join(t.TempDir(), AccountsFile)
 	if err := os.WriteFile(path, []byte("id,risk_score\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ func FuzzParseServerURLs(f *testing.F) {
 // either is the case, every join warns about it.
 func TestInvitationChoosesTheAccount(t *testing.T) {
 	private := []string{"nats://10.0.0.1:4222"}
-	editions := []Amendment{founding(t)}
+	editions := []Amendment{firstEdition(t)}
 	for _, c := range []struct {
 		change Amendment
 		want   string // Term fields of the expected warnings, space-separated
@@ -75,9 +75,9 @@ func TestInvitationChoosesTheAccount(t *testing.T) {
 		{Amendment{SharedAccount: new(false)}, "allow_non_tls"},
 		{Amendment{Servers: []string{invitedServer}}, "servers"},
 	} {
-		accepted := amended(t, editions...)
+		accepted := buildInvitation(t, editions...)
 		editions = append(editions, c.change)
-		v := amended(t, editions...)
+		v := buildInvitation(t, editions...)
 		warnings, err := Review{Self: testPublic(t, "alice", Member), Accepted: accepted,
 			Now: time.Unix(18e8, 0)}.Check(v)
 		var terms []string
@@ -93,7 +93,7 @@ func TestInvitationChoosesTheAccount(t *testing.T) {
 			t.Errorf("%+v: %+v, %v", c.change, p, err)
 		}
 	}
-	v := amended(t, founding(t))
+	v := buildInvitation(t, firstEdition(t))
 	if _, err := invitedParty(t, v, "shared_account: true\n"); err == nil {
 		t.Error("one party chooses a shared account")
 	}

@@ -17,10 +17,10 @@ func TestAbsences(t *testing.T) {
 		{7, day, [3]int{0, 2, 2}}, {8, day, [3]int{1, 2, 2}}, {9, day, [3]int{0, 3, 2}}, {10, day, [3]int{1, 3, 3}},
 		{6, "", [3]int{0, 2, 1}}, {5, day + "\nthreshold: 1", [3]int{1, 0, 0}},
 	} {
-		first := founding(t)
+		first := firstEdition(t)
 		first.Consortium = consortiumWith(t, names[:c.members]...)
 		first.Session = templateWith(t, "start_by", c.startBy)
-		a := amended(t, first).Absences()[0]
+		a := buildInvitation(t, first).Absences()[0]
 		if [3]int{a.Spare, a.PossibleThreshold, a.PossibleSpare} != c.want || (a.StartBy == day) != (a.Spare > 0) {
 			t.Errorf("%v: %+v", c, a)
 		}
@@ -40,9 +40,9 @@ func TestLateStartByOnlyWarns(t *testing.T) {
 // would reveal that bank's exact contribution.
 func TestRepeatWaitsForAllBanks(t *testing.T) {
 	for _, value := range []string{"", "10d after MONTH"} {
-		first := founding(t)
+		first := firstEdition(t)
 		first.Session = templateWith(t, "start_by", value)
-		v := amended(t, first)
+		v := buildInvitation(t, first)
 		repeated := withRepeat(t, v, Amendment{Repeat: "2030-11"})
 		if got := termsOf(t, repeated, "2030-11").Session.StartBy; !got.IsZero() {
 			t.Errorf("%q: %s", value, got)

@@ -30,7 +30,7 @@ func TestCeilingsInATemplate(t *testing.T) {
 		"\n  - alice: 1":                         ":7:",
 		"{}":                                     ":6:",
 	} {
-		a := founding(t)
+		a := firstEdition(t)
 		a.Session = templateWith(t, "max_accounts", value)
 		v, err := new(Invitation).Amend(a)
 		if place != "" || err != nil {
@@ -48,14 +48,14 @@ func TestCeilingsInATemplate(t *testing.T) {
 }
 
 func TestCeilingsFollowTheMembers(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	first.Session = templateWith(t, "max_accounts", threeCeilings+"\nalert_share: 2%")
 	joins := Amendment{From: "2030-03", Consortium: consortiumWith(t, "alice", "bob", "charlie", "dora")}
-	if _, err := amended(t, first).Amend(joins); err == nil {
+	if _, err := buildInvitation(t, first).Amend(joins); err == nil {
 		t.Error("dora has no ceiling")
 	}
 	joins.Session = templateWith(t, "max_accounts", "{alice: 1, bob: 2, charlie: 3, dora: 4}\nstart_by: 1d after MONTH")
-	v := amended(t, first, joins)
+	v := buildInvitation(t, first, joins)
 	const want = "[{{ 2030-02} [{alice 100 2} {bob 50 1} {charlie 51 2}]} " +
 		"{{2030-03 } [{alice 1 1} {bob 2 2} {charlie 3 3} {dora 4 4}]}]"
 	if got := fmt.Sprint(v.Ceilings()); got != want {
@@ -90,7 +90,7 @@ func TestCheckAccounts(t *testing.T) {
 	}
 }
 
-func TestReviewWarnsOfWeakerMonthTerms(t *testing.T) {
+func TestReviewWarnsOfWeakerCeilingsAndStartBy(t *testing.T) {
 	const ceilings = "{alice: 9, bob: 5, charlie: 9, dora: 9}"
 	for _, c := range []struct{ key, strong, weak string }{
 		{"max_accounts", ceilings, strings.Replace(ceilings, "5", "6", 1)},
@@ -102,18 +102,18 @@ func TestReviewWarnsOfWeakerMonthTerms(t *testing.T) {
 	} {
 		changes := map[string][2]string{c.key + " 2030-07..": {c.strong, c.weak}, "": {c.weak, c.strong}}
 		for want, values := range changes {
-			first := founding(t)
+			first := firstEdition(t)
 			first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora")
 			first.Session = templateWith(t, c.key, values[0])
 			change := Amendment{From: "2030-07", Session: templateWith(t, c.key, values[1])}
-			if got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 0, first, change); got != want {
+			if got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 0, first, change); got != want {
 				t.Errorf("%s %q: %q", c.key, values, got)
 			}
 		}
 	}
 }
 
-func TestEarlierVersionsHaveNoMonthTerms(t *testing.T) {
+func TestEarlierVersionsHaveNoCeilingsOrStartBy(t *testing.T) {
 	for _, line := range []string{"start_by: 1d after 2030-01", "max_accounts: " + threeCeilings} {
 		const text = "version: 2\nkind: propagate\nsession: s\nkey_session: k\nmethod: neighbourhood\n"
 		if _, err := ParseSession("f", []byte(text+line)); !strings.HasPrefix(fmt.Sprint(err), "f:6:") {
@@ -121,10 +121,10 @@ func TestEarlierVersionsHaveNoMonthTerms(t *testing.T) {
 		}
 	}
 	const shipped = "../../configs/monthly.yaml"
-	first := founding(t)
+	first := firstEdition(t)
 	first.Version = 1
 	first.Session = "../../configs/neighbourhood.yaml"
-	v := amended(t, first, Amendment{Session: shipped})
+	v := buildInvitation(t, first, Amendment{Session: shipped})
 	if again, err := v.Amend(Amendment{Session: shipped}); again != v {
 		t.Errorf("the same template is a change: %v", err)
 	}
@@ -138,7 +138,7 @@ func TestEarlierVersionsHaveNoMonthTerms(t *testing.T) {
 			t.Errorf("%+v: %v", a, err)
 		}
 	}
-	s := termsOf(t, amended(t, first, Amendment{From: "2030-01", Session: both, Version: 2}), "2030-01").Session
+	s := termsOf(t, buildInvitation(t, first, Amendment{From: "2030-01", Session: both, Version: 2}), "2030-01").Session
 	if s.StartBy.IsZero() || s.Ceilings == nil {
 		t.Errorf("after the upgrade: %+v", s)
 	}

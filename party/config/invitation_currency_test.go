@@ -9,20 +9,20 @@ import (
 )
 
 func inEuros(t *testing.T) Amendment {
-	a := founding(t)
+	a := firstEdition(t)
 	a.Codes = fileWith(t, "version: 1\ncurrency: eur\nrates: {SEK: 0.1}\n")
 	return a
 }
 
 func TestCurrencyIsATerm(t *testing.T) {
 	first := inEuros(t)
-	v := amended(t, first)
+	v := buildInvitation(t, first)
 	terms, err := v.Terms("2030-01")
 	parts := bytes.Split([]byte(",,EUR,EUR,100000000,SEK,10000000"), []byte(","))
 	if err != nil || terms.Codes != schema.Digest("riskprop/v1 codes", parts...) {
 		t.Errorf("digest %x, %v", terms.Codes, err)
 	}
-	next := amended(t, first, Amendment{From: "2030-02", Codes: fileWith(t, "version: 1\ncurrency: SEK\n")})
+	next := buildInvitation(t, first, Amendment{From: "2030-02", Codes: fileWith(t, "version: 1\ncurrency: SEK\n")})
 	warnings, err := Review{Self: testPublic(t, "alice", Member), Accepted: v}.Check(next)
 	if err != nil || len(warnings) != 1 || warnings[0].Term != "currency" {
 		t.Error(warnings, err)
@@ -35,7 +35,7 @@ func TestCodesThatAreRefused(t *testing.T) {
 		"currency: EUR\nrates: {kr: 0.1}": 2, "currency: EUR\nrates: {SEK: 0}": 2,
 		"currency: EUR\nrates: {SEK: 1,1}": 2, "currency: EUR": 1, "banks:\n  BOBBNL2A, BOBBBEBB: bob": 1,
 	} {
-		a := founding(t)
+		a := firstEdition(t)
 		a.Codes, a.Version = fileWith(t, "version: 1\n"+text), version
 		if _, err := new(Invitation).Amend(a); err == nil {
 			t.Errorf("version %d accepts %q", version, text)
@@ -44,7 +44,7 @@ func TestCodesThatAreRefused(t *testing.T) {
 }
 
 func TestMappingGetsTheAgreedRates(t *testing.T) {
-	v := amended(t, inEuros(t))
+	v := buildInvitation(t, inEuros(t))
 	for rates, want := range map[string]string{ // an empty want means that an error is expected
 		"EUR: 1":          "map[EUR:100000000 SEK:10000000]",
 		"USD: 0.9":        "map[EUR:100000000 SEK:10000000 USD:90000000]",

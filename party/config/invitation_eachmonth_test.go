@@ -14,16 +14,16 @@ import (
 )
 
 // editionGen generates random editions of an invitation.
-type chain struct {
+type editionGen struct {
 	*testing.T
 	*rand.Rand
 }
 
-func (c chain) oneOf(values ...string) string { return values[c.IntN(len(values))] }
+func (c editionGen) oneOf(values ...string) string { return values[c.IntN(len(values))] }
 
-func (c chain) month() string { return dates.AddMonths("2030-02", c.IntN(7)) }
+func (c editionGen) month() string { return dates.AddMonths("2030-02", c.IntN(7)) }
 
-func (c chain) template() string {
+func (c editionGen) template() string {
 	text := "version: 3\nkind: propagate\ncovers: MONTH\nmethod: neighbourhood\n"
 	times := []string{"", "10d after MONTH", "70d after MONTH", "MONTH-28T00:00:00Z", "10d after " + c.month(),
 		c.month() + "-28T00:00:00Z", "10d after 2001-05", "10d after 2300-05"}
@@ -41,10 +41,10 @@ func (c chain) template() string {
 	return text
 }
 
-var chainCodes = []string{"CODE1", "CODE2"}
+var sampleCodes = []string{"CODE1", "CODE2"}
 
 // next returns v with one random change, made either through an Amendment or by appending raw text.
-func (c chain) next(v *Invitation) (*Invitation, error) {
+func (c editionGen) next(v *Invitation) (*Invitation, error) {
 	a := Amendment{From: c.oneOf("", c.month(), c.month())}
 	text := fmt.Appendf(v.Marshal(), "-- from %s --\n", cmp.Or(a.From, anyMonth))
 	whole := v.text == nil || a.From < v.months[0]
@@ -59,7 +59,7 @@ func (c chain) next(v *Invitation) (*Invitation, error) {
 		text = fmt.Appendf(text, "-- session.yaml --\n%s", template)
 	}
 	if c.IntN(2) == 0 {
-		codes := fmt.Sprintf("version: 1\nbanks: {%s: %s}\n", c.oneOf(chainCodes...), c.oneOf("bob", "dora"))
+		codes := fmt.Sprintf("version: 1\nbanks: {%s: %s}\n", c.oneOf(sampleCodes...), c.oneOf("bob", "dora"))
 		a.Codes = fileWith(c, codes)
 		text = fmt.Appendf(text, "-- codes.yaml --\n%s", codes)
 	}
@@ -80,23 +80,23 @@ func (c chain) next(v *Invitation) (*Invitation, error) {
 
 // sampleMonths lists the months to check: every month that editionGen can use, plus some earlier
 // and later ones.
-var chainMonths = strings.Fields("1980-01 2001-02 2001-03 2001-04 2001-05 2001-06 2026-11 2029-11 2029-12 2030-01 " +
+var sampleMonths = strings.Fields("1980-01 2001-02 2001-03 2001-04 2001-05 2001-06 2026-11 2029-11 2029-12 2030-01 " +
 	"2030-02 2030-03 2030-04 2030-05 2030-06 2030-07 2030-08 2030-09 2030-10 2031-01 " +
 	"2300-02 2300-03 2300-04 2300-05 2300-06 9000-01")
 
 // appliedTerms holds the settings that "riskprop monthly" takes from an invitation for one month.
-type applied struct {
+type appliedTerms struct {
 	Terms
 	members  []string
 	codes    map[string]string
 	template []byte
 }
 
-func (a applied) hasAlice() bool { return slices.Contains(a.members, "alice") }
+func (a appliedTerms) hasAlice() bool { return slices.Contains(a.members, "alice") }
 
-func (c chain) apply(v *Invitation) (all []applied) {
-	for _, month := range chainMonths {
-		a := applied{Terms: termsOf(c.T, v, month), template: v.terms(month)[sessionSection].data}
+func (c editionGen) apply(v *Invitation) (all []appliedTerms) {
+	for _, month := range sampleMonths {
+		a := appliedTerms{Terms: termsOf(c.T, v, month), template: v.terms(month)[sessionSection].data}
 		mapping := Map{Time: Time{Layout: "YYYY-MM-DD"}}
 		if a.Consortium != nil && v.Complete(&mapping, "bob", month) == nil {
 			a.members = a.Consortium.Roster().Names()
@@ -109,8 +109,8 @@ func (c chain) apply(v *Invitation) (all []applied) {
 
 // baseline returns the terms against which sampleMonths[i] should be compared, according to the
 // rules in docs/invitations.md.
-func (c chain) baseline(known []applied, i int, firstJoin bool) (old applied, wasParty bool) {
-	at := slices.IndexFunc(known, applied.hasAlice)
+func (c editionGen) baseline(known []appliedTerms, i int, firstJoin bool) (old appliedTerms, wasParty bool) {
+	at := slices.IndexFunc(known, appliedTerms.hasAlice)
 	wasParty = known[i].hasAlice() || (firstJoin && 0 <= at && at <= i)
 	for j := range i + 1 {
 		if !firstJoin && known[j].hasAlice() {
@@ -118,11 +118,11 @@ func (c chain) baseline(known []applied, i int, firstJoin bool) (old applied, wa
 		}
 	}
 	if at < 0 {
-		at = max(i, slices.IndexFunc(known, func(a applied) bool { return a.members != nil }))
+		at = max(i, slices.IndexFunc(known, func(a appliedTerms) bool { return a.members != nil }))
 	}
 	old = known[at]
 	if at != i {
-		old.Session, _ = parseMonthly("f", old.template, chainMonths[i])
+		old.Session, _ = parseMonthly("f", old.template, sampleMonths[i])
 	}
 	return old, wasParty
 }
@@ -130,7 +130,7 @@ func (c chain) baseline(known []applied, i int, firstJoin bool) (old applied, wa
 // expectedWarnings maps each possible warning to whether it is expected when a month's terms change
 // from old to next. Each key is a warning's Term followed by substrings of its Detail, separated by
 // slashes.
-func facts(r Review, old, next applied, wasParty bool) map[string]bool {
+func expectedWarnings(r Review, old, next appliedTerms, wasParty bool) map[string]bool {
 	if !next.hasAlice() {
 		return map[string]bool{"members/no longer": wasParty}
 	}
@@ -164,7 +164,7 @@ func facts(r Review, old, next applied, wasParty bool) map[string]bool {
 		all["members/adds/"+name] = is && !was
 		all["members/lose/"+name] = was && !is
 	}
-	for _, code := range chainCodes {
+	for _, code := range sampleCodes {
 		was, is := old.codes[code], next.codes[code]
 		all["codes/added/"+code] = was == "" && is != ""
 		all["codes/removed/"+code] = was != "" && is == ""
@@ -175,7 +175,7 @@ func facts(r Review, old, next applied, wasParty bool) map[string]bool {
 
 // checkWarnings checks that the warnings for month correspond exactly to the true entries of facts,
 // which comes from expectedWarnings.
-func (c chain) match(month string, facts map[string]bool, warnings []TermWarning) {
+func (c editionGen) checkWarnings(month string, facts map[string]bool, warnings []TermWarning) {
 	told := make(map[string]bool)
 	for _, w := range warnings {
 		// Warnings about repeats are covered by TestRepeatTouchesNoOtherMonth.
@@ -206,10 +206,10 @@ func TestWarningsMatchEachMonthsTerms(t *testing.T) {
 	const seeds = 14
 	occurs := make(map[string]bool)
 	for seed := range uint64(seeds) {
-		c := chain{t, rand.New(rand.NewPCG(seed, 1))}
+		c := editionGen{t, rand.New(rand.NewPCG(seed, 1))}
 		r := Review{Self: testPublic(t, "alice", Member), Now: reviewTime,
 			Forgotten: Forgotten{Before: "2030-05", Except: []string{c.month()}}}
-		var accepted []applied
+		var accepted []appliedTerms
 		v := new(Invitation)
 		for range 8 {
 			next, err := c.next(v)
@@ -225,10 +225,10 @@ func TestWarningsMatchEachMonthsTerms(t *testing.T) {
 			if r.Accepted == nil {
 				accepted = offered
 			}
-			for i, month := range chainMonths {
+			for i, month := range sampleMonths {
 				old, wasParty := c.baseline(accepted, i, r.Accepted == nil)
-				all := facts(r, old, offered[i], wasParty)
-				c.match(month, all, warnings)
+				all := expectedWarnings(r, old, offered[i], wasParty)
+				c.checkWarnings(month, all, warnings)
 				for fact, holds := range all {
 					occurs[fact] = occurs[fact] || holds
 				}

@@ -8,7 +8,7 @@ import (
 func TestLeavers(t *testing.T) {
 	const template = "version: 3\nkind: propagate\nsession: run-MONTH\nperiods: 1\niterations: 1\ndelta: 0.8\n" +
 		"covers: MONTH\n"
-	first := founding(t)
+	first := firstEdition(t)
 	first.Session = fileWith(t, template+"deadline: 20d after MONTH\n")
 	deadline := time.Date(2026, 4, 21, 0, 0, 0, 0, time.UTC)
 	old := testPublic(t, "dora", Member)
@@ -22,18 +22,18 @@ func TestLeavers(t *testing.T) {
 	}{
 		"leaves":   {[]Amendment{leaves}, old, deadline},
 		"expelled": {[]Amendment{{From: "2026-03", Consortium: first.Consortium}}, Public{}, deadline},
-		"renamed":  {[]Amendment{listing(t, "2026-04", renamed)}, Public{}, deadline},
-		"stays":    {[]Amendment{listing(t, "2026-04", renewed)}, Public{}, deadline},
-		"renewed":  {[]Amendment{listing(t, "2026-04", renewed), leaves}, renewed, deadline},
-		"undone":   {[]Amendment{listing(t, "2026-03", renewed), listing(t, "2026-02", old), leaves}, old, deadline},
+		"renamed":  {[]Amendment{amendmentWith(t, "2026-04", renamed)}, Public{}, deadline},
+		"stays":    {[]Amendment{amendmentWith(t, "2026-04", renewed)}, Public{}, deadline},
+		"renewed":  {[]Amendment{amendmentWith(t, "2026-04", renewed), leaves}, renewed, deadline},
+		"undone":   {[]Amendment{amendmentWith(t, "2026-03", renewed), amendmentWith(t, "2026-02", old), leaves}, old, deadline},
 		"old login restated": {
-			[]Amendment{listing(t, "2026-04", renewed), leaves, listing(t, "2026-03", old), leaves}, renewed, deadline,
+			[]Amendment{amendmentWith(t, "2026-04", renewed), leaves, amendmentWith(t, "2026-03", old), leaves}, renewed, deadline,
 		},
 		"no deadline": {
 			[]Amendment{leaves, {From: "2026-01", Session: fileWith(t, template)}}, old, deadline.AddDate(1, 0, -20),
 		},
 	} {
-		v := amended(t, append([]Amendment{first, listing(t, "2026-01", old)}, c.editions...)...)
+		v := buildInvitation(t, append([]Amendment{first, amendmentWith(t, "2026-01", old)}, c.editions...)...)
 		got := v.Leavers(c.until)
 		if c.want == (Public{}) && got == nil {
 			continue

@@ -9,7 +9,7 @@ import (
 
 func TestLogs(t *testing.T) {
 	now := time.Date(2031, 2, 10, 0, 0, 0, 0, time.UTC)
-	first := founding(t)
+	first := firstEdition(t)
 	old, periodic := first, first
 	old.Version = 1
 	periodic.From, periodic.Log = "2031-01", "R-MONTH"
@@ -24,7 +24,7 @@ func TestLogs(t *testing.T) {
 		"R-2031-01 2031-01..2031-01 3, R-2031-02 2031-02..2031-02 3 replaced, ONE 2031-02.. 3": {
 			periodic, {From: "2031-02", Log: "ONE"}},
 	} {
-		v := amended(t, editions...)
+		v := buildInvitation(t, editions...)
 		var got []string
 		for _, log := range v.Logs(now) {
 			text := fmt.Sprintf("%s %s..%s %d", log.Name, log.From, log.Until, len(log.Members))
@@ -42,16 +42,16 @@ func TestLogs(t *testing.T) {
 	for _, refused := range [][2]Amendment{
 		{old, {Log: "R-YEAR"}}, {first, {From: "0001-01", Log: "R-MONTH"}}, {first, {Log: "R.-MONTH"}},
 	} {
-		if _, err := amended(t, refused[0]).Amend(refused[1]); err == nil {
+		if _, err := buildInvitation(t, refused[0]).Amend(refused[1]); err == nil {
 			t.Errorf("%+v is accepted", refused[1])
 		}
 	}
 }
 
-func TestNewLogLeavesEarlierMonths(t *testing.T) {
-	first := founding(t)
-	v := amended(t, first, Amendment{From: "2020-03", Log: "R-MONTH"})
-	if termsOf(t, v, "2020-02").Digest != termsOf(t, amended(t, first), "2020-02").Digest {
+func TestNewLogDoesNotAffectEarlierMonths(t *testing.T) {
+	first := firstEdition(t)
+	v := buildInvitation(t, first, Amendment{From: "2020-03", Log: "R-MONTH"})
+	if termsOf(t, v, "2020-02").Digest != termsOf(t, buildInvitation(t, first), "2020-02").Digest {
 		t.Error("the month before the change has other terms")
 	}
 	for setting, want := range map[string]string{"": "RISK R-2020-04", "log: OWN\n": "OWN OWN"} {
@@ -69,13 +69,13 @@ func TestNewLogLeavesEarlierMonths(t *testing.T) {
 // Scripts written for release 0.3.0 switch to a new log without giving a month, retire the old log,
 // and then run the previous month. The new log must then apply to past months too.
 func TestNewLogWithoutAMonth(t *testing.T) {
-	first, next := founding(t), Amendment{Log: "NEXT"}
+	first, next := firstEdition(t), Amendment{Log: "NEXT"}
 	for want, editions := range map[string][]Amendment{
 		"NEXT NEXT":   {first, next},
 		"RISK R-2200": {first, {Log: "R-YEAR"}},
 		"R-2020 NEXT": {first, {From: "2020-01", Log: "R-YEAR"}, next},
 	} {
-		v := amended(t, editions...)
+		v := buildInvitation(t, editions...)
 		if got := v.logOf("2020-02") + " " + v.logOf("2200-01"); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}

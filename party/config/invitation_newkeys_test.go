@@ -15,7 +15,7 @@ import (
 func TestWithKeys(t *testing.T) {
 	month := func(i int) string { return dates.AddMonths(dates.Month(time.Now()), i-6) }
 	dora := rekeyed(t, testPublic(t, "dora", Member), "new")
-	first := founding(t)
+	first := firstEdition(t)
 	first.From = month(1)
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -29,7 +29,7 @@ func TestWithKeys(t *testing.T) {
 			}
 			editions = append(editions, a)
 		}
-		before, from := amended(t, editions...), random.IntN(7)
+		before, from := buildInvitation(t, editions...), random.IntN(7)
 		after, err := before.WithKeys(dora, month(from))
 		listed := false
 		for i := max(1, from); i < 9; i++ {
@@ -69,7 +69,7 @@ func TestWithKeys(t *testing.T) {
 }
 
 func TestWithKeysRefuses(t *testing.T) {
-	v := amended(t, founding(t))
+	v := buildInvitation(t, firstEdition(t))
 	bob := testPublic(t, "bob", Member)
 	for name, p := range map[string]Public{
 		"another role": testPublic(t, "bob", Auditor), "another party's keys": rekeyed(t, bob, "alice"),
@@ -82,10 +82,10 @@ func TestWithKeysRefuses(t *testing.T) {
 	wantError(t, err, "--from")
 }
 
-func TestReplacedKeysStayOut(t *testing.T) {
+func TestReplacedKeysAreNotReused(t *testing.T) {
 	old := testPublic(t, "bob", Member)
 	bob, last := rekeyed(t, old, "new"), dates.LastMonth(time.Now())
-	v, err := amended(t, founding(t)).WithKeys(bob, "")
+	v, err := buildInvitation(t, firstEdition(t)).WithKeys(bob, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,10 +43,10 @@ func TestRepeatTouchesNoOtherMonth(t *testing.T) {
 	long.Gate(t)
 	for seed := range 12 {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
-		first := founding(t)
+		first := firstEdition(t)
 		first.Version = 1 + seed%2
 		first.Codes = ""
-		v := amended(t, first)
+		v := buildInvitation(t, first)
 		used := make(map[string]bool)
 		for step := range 8 {
 			month := dates.AddMonths("2030-01", random.IntN(5))
@@ -80,8 +80,8 @@ func TestRepeatTouchesNoOtherMonth(t *testing.T) {
 }
 
 func TestRepeatAgainAndUndone(t *testing.T) {
-	first := founding(t)
-	v := withRepeat(t, amended(t, first), Amendment{Repeat: "2030-10"})
+	first := firstEdition(t)
+	v := withRepeat(t, buildInvitation(t, first), Amendment{Repeat: "2030-10"})
 	again := func(run int) {
 		t.Helper()
 		v = withRepeat(t, v, Amendment{Repeat: "last"})
@@ -110,9 +110,9 @@ func TestRepeatKeepsTheRestOfAnyTemplate(t *testing.T) {
 		edit("0.8", "\n    a: 0.5\n    b: 1") + "leave_out: ['it''s # 1',\n  \"a\\\"\\u00e9\", 007]\nalert_share: 2%\n",
 		"{" + edit("\nperiods", ", periods", "\n", ",\n", "0.8", "{a: 0.5, b: 1}") + "  leave_out: [a, 'b, c']}",
 	} {
-		first := founding(t)
+		first := firstEdition(t)
 		first.Session = fileWith(t, template)
-		v := amended(t, first)
+		v := buildInvitation(t, first)
 		before := termsOf(t, v, "2030-03")
 		want := before.Session.Renamed(before.Session.ID + "-2").propagate
 		want.MaxRuns = uint32(before.MaxRuns + 1)
@@ -130,8 +130,8 @@ func TestRepeatKeepsTheRestOfAnyTemplate(t *testing.T) {
 // again, which must not stop him from joining with his new identity.
 func TestRepeatWithANewIdentity(t *testing.T) {
 	bob := rekeyed(t, testPublic(t, "bob", Member), "new")
-	renewal := listing(t, "2030-06", bob)
-	accepted := amended(t, founding(t), renewal)
+	renewal := amendmentWith(t, "2030-06", bob)
+	accepted := buildInvitation(t, firstEdition(t), renewal)
 	v := withRepeat(t, accepted, Amendment{Repeat: "2030-03", Consortium: renewal.Consortium})
 	if _, err := (Review{Self: bob, Accepted: accepted, Now: repeatDay}).Check(v); err != nil {
 		t.Error(err)
@@ -139,9 +139,9 @@ func TestRepeatWithANewIdentity(t *testing.T) {
 }
 
 func TestRepeatRefused(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	first.From = "2030-02"
-	v := amended(t, first)
+	v := buildInvitation(t, first)
 	for _, a := range []Amendment{
 		{Repeat: "2030-01"}, {Repeat: "2031-01"}, {Repeat: "2030-13"}, {Repeat: "2030-3"}, {Repeat: "x@2030-03"},
 		{Repeat: "2030-03", From: "2030-03"}, {Repeat: "2030-03", Log: "NEXT"}, {Repeat: "2030-03", Version: 2},
@@ -153,7 +153,7 @@ func TestRepeatRefused(t *testing.T) {
 			t.Errorf("%+v is accepted", a)
 		}
 	}
-	for _, v := range []*Invitation{{}, amended(t, founding(t))} {
+	for _, v := range []*Invitation{{}, buildInvitation(t, firstEdition(t))} {
 		if _, err := v.repeat(Amendment{Repeat: "0230-03"}, repeatDay); err == nil {
 			t.Error("the year 230 is accepted")
 		}

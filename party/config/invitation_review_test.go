@@ -16,7 +16,7 @@ var reviewTime = time.Date(2030, time.June, 15, 0, 0, 0, 0, time.UTC)
 
 // amendmentWith returns an amendment whose consortium is alice, bob, charlie, otto and p. If p has
 // one of these names, it replaces that party.
-func listing(t *testing.T, from string, p Public) Amendment {
+func amendmentWith(t *testing.T, from string, p Public) Amendment {
 	t.Helper()
 	others := slices.DeleteFunc(consortiumWith(t, "alice", "bob", "charlie").parties(),
 		func(other Public) bool { return other.Name == p.Name })
@@ -36,13 +36,13 @@ func rekeyed(t *testing.T, p Public, seed string) Public {
 
 // reviewSummary runs r.Check on the invitation built from editions, with editions[:accepted]
 // already accepted. It returns each warning's term and month range, or "refused" if Check fails.
-func reviewed(t *testing.T, r Review, accepted int, editions ...Amendment) string {
+func reviewSummary(t *testing.T, r Review, accepted int, editions ...Amendment) string {
 	t.Helper()
 	r.Now = reviewTime
 	if accepted > 0 {
-		r.Accepted = amended(t, editions[:accepted]...)
+		r.Accepted = buildInvitation(t, editions[:accepted]...)
 	}
-	warnings, err := r.Check(amended(t, editions...))
+	warnings, err := r.Check(buildInvitation(t, editions...))
 	if err != nil {
 		wantOneLine(t, err)
 		return "refused"
@@ -72,17 +72,17 @@ func TestReviewRefusesForeignKeys(t *testing.T) {
 		"role":     {audrey, testPublic(t, "audrey", Member)},
 		"operator": {otto, rekeyed(t, otto, "other")},
 	} {
-		first := founding(t)
-		first.Consortium = listing(t, "", c.self).Consortium
+		first := firstEdition(t)
+		first.Consortium = amendmentWith(t, "", c.self).Consortium
 		for where, editions := range map[string][]Amendment{
-			"last":       {first, listing(t, "2030-07", c.foreign)},
-			"middle":     {first, listing(t, "2030-07", c.foreign), listing(t, "2030-08", c.self)},
-			"backdated":  {first, listing(t, "2029-01", c.foreign), listing(t, "2029-02", c.self)},
-			"overridden": {first, listing(t, "2030-07", c.foreign), listing(t, "2030-07", c.self)},
-			"earlier":    {first, {Earlier: []*Consortium{listing(t, "", c.foreign).Consortium}}},
+			"last":       {first, amendmentWith(t, "2030-07", c.foreign)},
+			"middle":     {first, amendmentWith(t, "2030-07", c.foreign), amendmentWith(t, "2030-08", c.self)},
+			"backdated":  {first, amendmentWith(t, "2029-01", c.foreign), amendmentWith(t, "2029-02", c.self)},
+			"overridden": {first, amendmentWith(t, "2030-07", c.foreign), amendmentWith(t, "2030-07", c.self)},
+			"earlier":    {first, {Earlier: []*Consortium{amendmentWith(t, "", c.foreign).Consortium}}},
 		} {
 			for accepted := range 2 {
-				if got := reviewed(t, Review{Self: c.self}, accepted, editions...); got != "refused" {
+				if got := reviewSummary(t, Review{Self: c.self}, accepted, editions...); got != "refused" {
 					t.Errorf("%s, %s, with %d accepted: passes with %q", what, where, accepted, got)
 				}
 			}
@@ -96,10 +96,10 @@ func TestReviewOfReplacedIdentities(t *testing.T) {
 	renewed, mixed := one, two
 	renewed.NKey = two.NKey
 	mixed.Sign = one.Sign
-	twice := []Amendment{listing(t, "2030-03", two), listing(t, "2030-06", three)}
-	back := []Amendment{twice[0], listing(t, "2030-04", one), listing(t, "2030-05", two)}
-	late := []Amendment{listing(t, "2030-07", two)}
-	missed := []Amendment{listing(t, "2030-02", testPublic(t, "dora", Member)), twice[0]}
+	twice := []Amendment{amendmentWith(t, "2030-03", two), amendmentWith(t, "2030-06", three)}
+	back := []Amendment{twice[0], amendmentWith(t, "2030-04", one), amendmentWith(t, "2030-05", two)}
+	late := []Amendment{amendmentWith(t, "2030-07", two)}
+	missed := []Amendment{amendmentWith(t, "2030-02", testPublic(t, "dora", Member)), twice[0]}
 	for name, c := range map[string]struct {
 		review   Review
 		accepted int
@@ -109,21 +109,21 @@ func TestReviewOfReplacedIdentities(t *testing.T) {
 		"once":                    {Review{Self: two}, 1, twice[:1], ""},
 		"twice":                   {Review{Self: three}, 2, twice, ""},
 		"the same again":          {Review{Self: three}, 3, twice, ""},
-		"renewed":                 {Review{Self: renewed}, 1, []Amendment{listing(t, "2030-09", renewed)}, ""},
+		"renewed":                 {Review{Self: renewed}, 1, []Amendment{amendmentWith(t, "2030-09", renewed)}, ""},
 		"after a missed edition":  {Review{Self: two}, 1, missed, "members 2030-02..2030-02"},
 		"from next month":         {Review{Self: two}, 1, late, "own_keys ..2030-06"},
 		"never joined with it":    {Review{Self: three}, 1, twice, "refused"},
 		"vouched for":             {Review{Self: three, Former: []Public{two}}, 1, twice, "own_keys 2030-03..2030-05"},
 		"retired keys return":     {Review{Self: two}, 2, back, "refused"},
-		"that, corrected":         {Review{Self: two}, 2, append(back, listing(t, "2030-04", two)), ""},
+		"that, corrected":         {Review{Self: two}, 2, append(back, amendmentWith(t, "2030-04", two)), ""},
 		"no folder":               {Review{Self: two}, 0, twice[:1], "own_keys ..2030-02"},
 		"no folder, twice":        {Review{Self: three}, 0, twice, "own_keys ..2030-02, own_keys 2030-03..2030-05"},
 		"no folder, this month":   {Review{Self: two}, 0, late, "refused"},
 		"no folder, corrected":    {Review{Self: two}, 0, append(late, twice[0]), "own_keys ..2030-02"},
 		"no folder, keys return":  {Review{Self: two}, 0, back, "refused"},
-		"no folder, one key kept": {Review{Self: mixed}, 0, []Amendment{listing(t, "2030-03", mixed)}, "refused"},
+		"no folder, one key kept": {Review{Self: mixed}, 0, []Amendment{amendmentWith(t, "2030-03", mixed)}, "refused"},
 	} {
-		if got := reviewed(t, c.review, c.accepted, append([]Amendment{founding(t)}, c.editions...)...); got != c.want {
+		if got := reviewSummary(t, c.review, c.accepted, append([]Amendment{firstEdition(t)}, c.editions...)...); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
@@ -131,12 +131,12 @@ func TestReviewOfReplacedIdentities(t *testing.T) {
 
 func TestReviewOfUnusedKeysOnAFirstJoin(t *testing.T) {
 	bob := testPublic(t, "bob", Member)
-	other := listing(t, "", rekeyed(t, bob, "other")).Consortium
-	moved, overridden := founding(t), founding(t)
+	other := amendmentWith(t, "", rekeyed(t, bob, "other")).Consortium
+	moved, overridden := firstEdition(t), firstEdition(t)
 	moved.Earlier = []*Consortium{other}
 	overridden.From, overridden.Consortium = "2030-07", other
-	for i, editions := range [][]Amendment{{moved}, {overridden, listing(t, "2030-07", bob)}} {
-		if got := reviewed(t, Review{Self: bob}, 0, editions...); got != "own_keys .." {
+	for i, editions := range [][]Amendment{{moved}, {overridden, amendmentWith(t, "2030-07", bob)}} {
+		if got := reviewSummary(t, Review{Self: bob}, 0, editions...); got != "own_keys .." {
 			t.Errorf("case %d: %q", i, got)
 		}
 	}
@@ -144,17 +144,17 @@ func TestReviewOfUnusedKeysOnAFirstJoin(t *testing.T) {
 
 func TestReviewOfAnotherMembersUnusedKeys(t *testing.T) {
 	alice, bob := Review{Self: testPublic(t, "alice", Member)}, testPublic(t, "bob", Member)
-	foreign := listing(t, "2030-07", rekeyed(t, bob, "other"))
+	foreign := amendmentWith(t, "2030-07", rekeyed(t, bob, "other"))
 	for i, editions := range [][]Amendment{
-		{founding(t), {Earlier: []*Consortium{foreign.Consortium}}},
-		{founding(t), foreign, listing(t, "2030-07", bob)},
+		{firstEdition(t), {Earlier: []*Consortium{foreign.Consortium}}},
+		{firstEdition(t), foreign, amendmentWith(t, "2030-07", bob)},
 	} {
 		for accepted, want := range map[int]string{0: "keys ..", 1: "keys ..", len(editions): ""} {
-			if got := reviewed(t, alice, accepted, editions...); got != want {
+			if got := reviewSummary(t, alice, accepted, editions...); got != want {
 				t.Errorf("case %d, with %d accepted: %q", i, accepted, got)
 			}
 		}
-		if months, unused := amended(t, editions...).OtherKeys(bob); months != nil || !unused {
+		if months, unused := buildInvitation(t, editions...).OtherKeys(bob); months != nil || !unused {
 			t.Errorf("case %d: bob has different keys in %v, unused: %t", i, months, unused)
 		}
 	}
@@ -163,8 +163,8 @@ func TestReviewOfAnotherMembersUnusedKeys(t *testing.T) {
 // The review must warn if a backdated template reverts a repeated month to its original session
 // name.
 func TestReviewOfAnUndoneRepetition(t *testing.T) {
-	first := foundingFive(t, "max_runs", "1")
-	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 3, first,
+	first := firstEditionOfFive(t, "max_runs", "1")
+	got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 3, first,
 		Amendment{From: "2030-03", Session: templateNamed(t, "again")},
 		Amendment{From: "2030-04", Session: first.Session}, Amendment{From: "2030-03", Session: first.Session})
 	if !strings.Contains(got, "session 2030-03..2030-03") {
@@ -187,8 +187,8 @@ func templateWith(t *testing.T, key, value string) string {
 	return fileWith(t, text)
 }
 
-func foundingFive(t *testing.T, key, value string) Amendment {
-	first := founding(t)
+func firstEditionOfFive(t *testing.T, key, value string) Amendment {
+	first := firstEdition(t)
 	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora", "erin")
 	first.Session = templateWith(t, key, value)
 	first.Version = 1 // version 1 has no default limit for max_runs
@@ -198,7 +198,7 @@ func foundingFive(t *testing.T, key, value string) Amendment {
 func TestReviewKnowsTheDefaultLimit(t *testing.T) {
 	for limit, want := range map[string]string{"1": "", "2": "max_runs 2030-07.."} {
 		change := Amendment{From: "2030-07", Session: fileWith(t, invitedTemplate+"max_runs: "+limit)}
-		if got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, founding(t), change); got != want {
+		if got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 1, firstEdition(t), change); got != want {
 			t.Errorf("max_runs %s: %q", limit, got)
 		}
 	}
@@ -240,8 +240,8 @@ func TestReviewWarnsOfWeakerParameters(t *testing.T) {
 				if i != j+1 && j != i+1 {
 					continue
 				}
-				first := foundingFive(t, key, old)
-				got := reviewed(t, alice, 1, first,
+				first := firstEditionOfFive(t, key, old)
+				got := reviewSummary(t, alice, 1, first,
 					Amendment{From: "2030-07", Session: templateWith(t, key, value)},
 					Amendment{From: "2030-08", Codes: fileWith(t, invitedCodes+"# divides the span\n")},
 					Amendment{From: "2030-09", Session: first.Session})
@@ -262,11 +262,11 @@ func TestReviewWarnsOfOtherTerms(t *testing.T) {
 	members := func(names string) Amendment {
 		return Amendment{From: "2030-07", Consortium: consortiumWith(t, strings.Fields(names)...)}
 	}
-	ca, _ := authority(t, "second")
-	three, five := founding(t), foundingFive(t, "", "")
+	ca, _ := testCA(t, "second")
+	three, five := firstEdition(t), firstEditionOfFive(t, "", "")
 	dropped := members("bob charlie dora")
 	dropped.Codes = fileWith(t, "version: 1\n")
-	low := founding(t)
+	low := firstEdition(t)
 	low.Session = templateWith(t, "threshold", "1")
 	for i, c := range []struct {
 		first, change Amendment
@@ -277,8 +277,8 @@ func TestReviewWarnsOfOtherTerms(t *testing.T) {
 		{three, members("alice bob charlie dora"), "members 2030-07.."},
 		{three, members("alice bob charly"), "members 2030-07.., members 2030-07.."},
 		{three, dropped, "members 2030-07.."},
-		{three, listing(t, "2030-07", rekeyed(t, testPublic(t, "bob", Member), "other")), "keys 2030-07.."},
-		{three, listing(t, "2030-07", testPublic(t, "audrey", Auditor)), "auditor 2030-07.."},
+		{three, amendmentWith(t, "2030-07", rekeyed(t, testPublic(t, "bob", Member), "other")), "keys 2030-07.."},
+		{three, amendmentWith(t, "2030-07", testPublic(t, "audrey", Auditor)), "auditor 2030-07.."},
 		{three, Amendment{From: "2030-05", Session: templateNamed(t, "again")}, "session 2030-05..2030-05"},
 		{three, Amendment{From: "2030-06", Session: templateNamed(t, "new")}, ""},
 		{three, Amendment{From: "2030-07", Codes: fileWith(t, "version: 1\nbanks: {BOBBDEFF: charlie}\n")},
@@ -289,29 +289,29 @@ func TestReviewWarnsOfOtherTerms(t *testing.T) {
 		{three, Amendment{CA: fileWith(t, ca)}, "ca .."},
 		{three, Amendment{Servers: []string{"tls://new.example.com:4222"}}, "servers .."},
 	} {
-		if got := reviewed(t, alice, 1, c.first, c.change); got != c.want {
+		if got := reviewSummary(t, alice, 1, c.first, c.change); got != c.want {
 			t.Errorf("case %d: %q, want %q", i, got, c.want)
 		}
-		if got := reviewed(t, alice, 2, c.first, c.change); got != "" {
+		if got := reviewSummary(t, alice, 2, c.first, c.change); got != "" {
 			t.Errorf("case %d, once accepted: %q", i, got)
 		}
 	}
 	for want, editions := range map[string][]Amendment{
 		"":                   {five},
-		"key_bits ..":        {foundingFive(t, "key_bits", "1024")},
-		"threshold ..":       {foundingFive(t, "threshold", "1")},
-		"max_runs 2030-07..": {foundingFive(t, "max_runs", "1"), {From: "2030-07", Session: five.Session}},
+		"key_bits ..":        {firstEditionOfFive(t, "key_bits", "1024")},
+		"threshold ..":       {firstEditionOfFive(t, "threshold", "1")},
+		"max_runs 2030-07..": {firstEditionOfFive(t, "max_runs", "1"), {From: "2030-07", Session: five.Session}},
 	} {
-		if got := reviewed(t, alice, 0, editions...); got != want {
+		if got := reviewSummary(t, alice, 0, editions...); got != want {
 			t.Errorf("a first join: %q, want %q", got, want)
 		}
 	}
 }
 
 func TestInvitationThresholds(t *testing.T) {
-	first := foundingFive(t, "threshold", "1")
+	first := firstEditionOfFive(t, "threshold", "1")
 	five := first.Consortium.Roster().Names()
-	v := amended(t, first, Amendment{From: "2030-01", Session: templateWith(t, "", "")},
+	v := buildInvitation(t, first, Amendment{From: "2030-01", Session: templateWith(t, "", "")},
 		Amendment{From: "2030-02", Log: "OTHER"},
 		Amendment{From: "2030-04", Consortium: consortiumWith(t, five[:4]...)})
 	want := []MonthlyThreshold{
@@ -323,7 +323,7 @@ func TestInvitationThresholds(t *testing.T) {
 }
 
 func TestLoadInvitation(t *testing.T) {
-	v := amended(t, founding(t))
+	v := buildInvitation(t, firstEdition(t))
 	digest, file := v.Digest(), fileWith(t, string(v.Marshal()))
 	for given, right := range map[string]bool{
 		v.Fingerprint(): true, digest: true, strings.ToUpper(digest) + "\r\n": true,
@@ -349,14 +349,14 @@ func TestReviewWarnsOfMembersAddedInSteps(t *testing.T) {
 	with := func(added ...string) *Consortium {
 		return consortiumWith(t, append(added, "alice", "bob", "charlie", "dora")...)
 	}
-	first := founding(t)
+	first := firstEdition(t)
 	first.Consortium = with()
 	first.Session = fileWith(t, invitedTemplate+"start_by: 10d after MONTH\n")
 	editions := []Amendment{first,
 		{From: "2030-07", Consortium: with("p1", "p2")}, {From: "2030-07", Consortium: with("p1", "p2", "p3", "p4")}}
 	alice := Review{Self: testPublic(t, "alice", Member)}
 	for accepted := 1; accepted < len(editions); accepted++ {
-		if got := reviewed(t, alice, accepted, editions[:accepted+1]...); got != "members 2030-07.." {
+		if got := reviewSummary(t, alice, accepted, editions[:accepted+1]...); got != "members 2030-07.." {
 			t.Errorf("step %d: %q", accepted, got)
 		}
 	}
@@ -368,10 +368,10 @@ func TestReviewWarnsOfACodeMovedInSteps(t *testing.T) {
 	codes := func(with string) Amendment {
 		return Amendment{From: "2030-07", Codes: fileWith(t, strings.Replace(invitedCodes, "BOBBDEFF: bob", with, 1))}
 	}
-	editions := []Amendment{founding(t), codes("BOBBDEF2: bob"), codes("BOBBDEF2: bob\n  BOBBDEFF: charlie")}
+	editions := []Amendment{firstEdition(t), codes("BOBBDEF2: bob"), codes("BOBBDEF2: bob\n  BOBBDEFF: charlie")}
 	alice := Review{Self: testPublic(t, "alice", Member)}
 	for accepted, want := range map[int]string{1: "codes 2030-07.., codes 2030-07..", 2: "codes 2030-07.."} {
-		if got := reviewed(t, alice, accepted, editions[:accepted+1]...); got != want {
+		if got := reviewSummary(t, alice, accepted, editions[:accepted+1]...); got != want {
 			t.Errorf("step %d: %q", accepted, got)
 		}
 	}
@@ -396,11 +396,11 @@ func TestCodeChanges(t *testing.T) {
 // unaffected, but for later months the date will already have passed, so the review must warn about
 // them.
 func TestReviewWarnsOfAFixedStartBy(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora")
 	first.Session = fileWith(t, invitedTemplate+"start_by: 10d after MONTH\n")
 	change := Amendment{From: "2030-07", Session: fileWith(t, invitedTemplate+"start_by: 10d after 2030-07\n")}
-	if got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, first, change); got != "start_by 2030-08.." {
+	if got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 1, first, change); got != "start_by 2030-08.." {
 		t.Errorf("%q", got)
 	}
 }
@@ -409,7 +409,7 @@ func TestReviewWarnsOfAFixedStartBy(t *testing.T) {
 // unchanged but reopens expired months, so the next scheduled invocation would run each one that
 // has an export.
 func TestReviewWarnsOfReopenedMonths(t *testing.T) {
-	accepted := amended(t, founding(t))
+	accepted := buildInvitation(t, firstEdition(t))
 	fixed := strings.Replace(invitedTemplate, "after MONTH", "after 2030-06", 1)
 	offered, err := ParseInvitation("f", fmt.Appendf(accepted.Marshal(),
 		"-- from the start --\n-- session.yaml --\n%s-- from 2030-07 --\n-- session.yaml --\n%s",
@@ -431,7 +431,7 @@ func TestReviewOfTermsThatDependOnTheMonth(t *testing.T) {
 		{"leave_out", "[fee-2026-11]", "[fee-MONTH]", "leave_out 2030-07.."},
 		{"leave_out", "", "[fee-MONTH, fee-2031-01]", "session 2031-01..2031-01"},
 	} {
-		got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, foundingFive(t, c.key, c.old),
+		got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 1, firstEditionOfFive(t, c.key, c.old),
 			Amendment{From: "2030-07", Session: templateWith(t, c.key, c.next)})
 		if got != c.want {
 			t.Errorf("%+v: %q", c, got)
@@ -442,8 +442,8 @@ func TestReviewOfTermsThatDependOnTheMonth(t *testing.T) {
 // The new deadline is later than the old one only in 28-day months, so checking just the first and
 // last month of the range would miss it.
 func TestReviewLooksInsideASpan(t *testing.T) {
-	first := foundingFive(t, "deadline", "0d after MONTH")
-	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, first,
+	first := firstEditionOfFive(t, "deadline", "0d after MONTH")
+	got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 1, first,
 		Amendment{From: "2030-07", Session: templateWith(t, "deadline", "MONTH-28T23:00:00-02:00")},
 		Amendment{From: "2033-05", Session: first.Session})
 	if got != "deadline 2031-02..2031-02, deadline 2033-02..2033-02" {
@@ -454,9 +454,9 @@ func TestReviewLooksInsideASpan(t *testing.T) {
 // The terms are weakened while alice is not a member. She must be warned about this when the next
 // edition adds her back.
 func TestReviewOfAReturningParty(t *testing.T) {
-	first := foundingFive(t, "min_sources", "3")
+	first := firstEditionOfFive(t, "min_sources", "3")
 	first.Codes = ""
-	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 2, first,
+	got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 2, first,
 		Amendment{From: "2030-07", Consortium: consortiumWith(t, "bob", "charlie", "dora"),
 			Session: templateWith(t, "", "")},
 		Amendment{From: "2030-07", Consortium: first.Consortium})
@@ -468,7 +468,7 @@ func TestReviewOfAReturningParty(t *testing.T) {
 // BenchmarkReview reviews an invitation with the maximum numbers of editions and bank codes. Nearly
 // every edition is a repeat.
 func BenchmarkReview(b *testing.B) {
-	accepted := amended(b, founding(b))
+	accepted := buildInvitation(b, firstEdition(b))
 	text := append(accepted.Marshal(), "-- from the start --\n-- codes.yaml --\nversion: 1\nbanks:\n"...)
 	for i := range maxPairs {
 		text = fmt.Appendf(text, "  C%07d: bob\n", i)
@@ -491,7 +491,7 @@ func BenchmarkReview(b *testing.B) {
 
 func TestReviewWarnsOfAFirstCurrency(t *testing.T) {
 	change := Amendment{From: "2030-07", Codes: fileWith(t, invitedCodes+"currency: IDR\n")}
-	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, founding(t), change)
+	got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 1, firstEdition(t), change)
 	if got != "currency 2030-07.." {
 		t.Error(got)
 	}
@@ -500,7 +500,7 @@ func TestReviewWarnsOfAFirstCurrency(t *testing.T) {
 // Appended text must start with a valid edition header. A line that merely resembles one would
 // extend the last section of the accepted invitation.
 func TestContinuationBeginsWithAnEdition(t *testing.T) {
-	accepted := amended(t, founding(t))
+	accepted := buildInvitation(t, firstEdition(t))
 	offered := &Invitation{text: append(accepted.Marshal(), "-- from here\n-- from 2030-07 --\n"...)}
 	wantError(t, offered.checkExtends(accepted), "is not based on")
 }

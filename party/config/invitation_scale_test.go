@@ -11,9 +11,9 @@ import (
 )
 
 func TestMeanScoreIsATerm(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	first.Session = templateWith(t, "mean_score", "1%")
-	v := amended(t, first)
+	v := buildInvitation(t, first)
 	terms := termsOf(t, v, "2030-03")
 	e := terms.Excerpt()
 	want := schema.Digest("riskprop/v1 terms", []byte{2}, []byte("RISK"), e.Manifest, e.Codes, []byte("0"),
@@ -26,11 +26,11 @@ func TestMeanScoreIsATerm(t *testing.T) {
 	}
 	removal := Amendment{From: "2030-07", Session: templateWith(t, "mean_score", "")}
 	review := Review{Self: testPublic(t, "alice", Member)}
-	if got := reviewed(t, review, 0, first, removal); got != "mean_score 2030-07.." {
+	if got := reviewSummary(t, review, 0, first, removal); got != "mean_score 2030-07.." {
 		t.Errorf("its removal gives the warnings %q", got)
 	}
 	first.Version = 1
-	if text := amended(t, first).Marshal(); bytes.Contains(text, []byte("mean_score")) {
+	if text := buildInvitation(t, first).Marshal(); bytes.Contains(text, []byte("mean_score")) {
 		t.Errorf("release 0.3.0 cannot read %s", text)
 	}
 }

@@ -20,7 +20,7 @@ func termsOf(t testing.TB, v *Invitation, month string) Terms {
 
 // Banks with different releases compare these digests, so they must never change.
 func TestTermsDigestIsPinned(t *testing.T) {
-	terms := termsOf(t, amended(t, founding(t)), "2030-03")
+	terms := termsOf(t, buildInvitation(t, firstEdition(t)), "2030-03")
 	manifest, _ := terms.Session.PropagateManifest(terms.Consortium, [32]byte{})
 	codes := schema.Digest("riskprop/v1 codes", bytes.Fields([]byte("Europe/Amsterdam ALICNL2A alice BOBBDEFF bob"))...)
 	want := schema.Digest("riskprop/v1 terms", []byte{2}, []byte("RISK"), schema.Encode(manifest), codes[:],
@@ -31,10 +31,10 @@ func TestTermsDigestIsPinned(t *testing.T) {
 	}
 }
 
-func TestTermsDigestFollowsMeaning(t *testing.T) {
-	first := founding(t)
+func TestTermsDigestTracksSemanticChanges(t *testing.T) {
+	first := firstEdition(t)
 	first.Version = 1
-	before := termsOf(t, amended(t, first), "2030-03")
+	before := termsOf(t, buildInvitation(t, first), "2030-03")
 	codes := func(old, new string) string { return fileWith(t, strings.Replace(invitedCodes, old, new, 1)) }
 	for name, c := range map[string]struct {
 		change        Amendment
@@ -51,7 +51,7 @@ func TestTermsDigestFollowsMeaning(t *testing.T) {
 		"zone":     {Amendment{Codes: codes("Amsterdam", "London")}, true, true},
 	} {
 		c.change.From = "2030-03"
-		after := termsOf(t, amended(t, first, c.change), "2030-03")
+		after := termsOf(t, buildInvitation(t, first, c.change), "2030-03")
 		if (after.Digest != before.Digest) != c.digest || (after.Codes != before.Codes) != c.codes {
 			t.Errorf("%s: %+v, before %+v", name, after, before)
 		}
@@ -59,10 +59,10 @@ func TestTermsDigestFollowsMeaning(t *testing.T) {
 }
 
 func TestInvitationUpgrade(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	first.Version = 1
 	editions := []Amendment{first, {From: "2030-01", Session: templateNamed(t, "new")}, {From: "2030-03", Version: 2}}
-	v := amended(t, editions...)
+	v := buildInvitation(t, editions...)
 	for month, version := range map[string]int{"2029-12": 1, "2030-02": 1, "2030-03": 2, "2031-01": 2} {
 		got := termsOf(t, v, month)
 		if got.Version != version || got.MaxRuns != version-1 || got.Edition != 3 ||
@@ -70,7 +70,7 @@ func TestInvitationUpgrade(t *testing.T) {
 			t.Errorf("%s: %+v", month, got)
 		}
 	}
-	for edition, want := range []*Invitation{v, amended(t, first), amended(t, editions[:2]...), v, v} {
+	for edition, want := range []*Invitation{v, buildInvitation(t, first), buildInvitation(t, editions[:2]...), v, v} {
 		if v.AsOf(edition).Digest() != want.Digest() {
 			t.Errorf("as of edition %d: %s", edition, v.AsOf(edition).Marshal())
 		}
@@ -93,10 +93,10 @@ func TestSessionNameLeavesRoomForAttempts(t *testing.T) {
 	for name, valid := range map[string]bool{
 		longest: true, longest + "x": false, "MONTH-try2": false, "MONTH-try": true,
 	} {
-		first := founding(t)
+		first := firstEdition(t)
 		first.Version = 1
 		first.Session = fileWith(t, strings.Replace(invitedTemplate, "run-MONTH", name, 1))
-		if _, err := amended(t, first).Amend(Amendment{Version: 2}); (err == nil) != valid {
+		if _, err := buildInvitation(t, first).Amend(Amendment{Version: 2}); (err == nil) != valid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

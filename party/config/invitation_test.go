@@ -32,7 +32,7 @@ func fileWith(t testing.TB, text string) string {
 }
 
 // testCA returns a PEM-encoded CA certificate and private key, derived deterministically from name.
-func authority(t testing.TB, name string) (certificate, key string) {
+func testCA(t testing.TB, name string) (certificate, key string) {
 	t.Helper()
 	private := ed25519.NewKeyFromSeed(testSeed(name))
 	ca := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name},
@@ -65,15 +65,15 @@ func consortiumWith(t testing.TB, members ...string) *Consortium {
 
 // firstEdition returns an amendment that creates an invitation for alice, bob and charlie, with a
 // server, a CA, a session template and bank codes.
-func founding(t testing.TB) Amendment {
-	ca, _ := authority(t, "first")
+func firstEdition(t testing.TB) Amendment {
+	ca, _ := testCA(t, "first")
 	return Amendment{Consortium: consortiumWith(t, "alice", "bob", "charlie"), Servers: []string{invitedServer},
 		CA: fileWith(t, ca), Session: fileWith(t, invitedTemplate), Codes: fileWith(t, invitedCodes)}
 }
 
 // buildInvitation applies editions to an empty invitation, checking after each one that the result
 // round-trips through Marshal and ParseInvitation.
-func amended(t testing.TB, editions ...Amendment) *Invitation {
+func buildInvitation(t testing.TB, editions ...Amendment) *Invitation {
 	t.Helper()
 	v := new(Invitation)
 	for _, a := range editions {
@@ -105,7 +105,7 @@ func invitedParty(t *testing.T, v *Invitation, more string) (*Party, error) {
 }
 
 func TestInvitationEditionOfAMonth(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	first.From = "2030-01"
 	editions := []Amendment{
 		first,
@@ -127,7 +127,7 @@ func TestInvitationEditionOfAMonth(t *testing.T) {
 			t.Errorf("%s: %s of %d members until %v, want %s of %d", month, s.ID, got, s.Deadline, id, members)
 		}
 	}
-	v := amended(t, editions...)
+	v := buildInvitation(t, editions...)
 	check(v, "2029-12", "run-2029-12", 0)
 	check(v, "2030-01", "run-2030-01", 3)
 	check(v, "2030-02", "run-2030-02", 3)
@@ -145,7 +145,7 @@ func TestInvitationEditionOfAMonth(t *testing.T) {
 	}
 
 	// Repeat one month under a different session name.
-	v = amended(t, append(editions[:2:2], Amendment{From: "2030-04", Session: templateNamed(t, "again")},
+	v = buildInvitation(t, append(editions[:2:2], Amendment{From: "2030-04", Session: templateNamed(t, "again")},
 		Amendment{From: "2030-05", Session: first.Session})...)
 	check(v, "2030-03", "run-2030-03", 4)
 	check(v, "2030-04", "again-2030-04", 4)
@@ -155,7 +155,7 @@ func TestInvitationEditionOfAMonth(t *testing.T) {
 // A backdated amendment must not silently add members who joined later to an earlier month.
 func TestInvitationBackdated(t *testing.T) {
 	four := Amendment{From: "2030-03", Consortium: consortiumWith(t, "alice", "bob", "charlie", "dora")}
-	before := amended(t, founding(t), four)
+	before := buildInvitation(t, firstEdition(t), four)
 	v, err := before.Amend(Amendment{From: "2030-02", Session: templateNamed(t, "again")})
 	if err != nil {
 		return // rejecting the amendment is also safe
@@ -173,7 +173,7 @@ func TestInvitationBackdated(t *testing.T) {
 // An amendment without a From month must not affect past months, because last month's session may
 // still be running.
 func TestInvitationChangesFromNow(t *testing.T) {
-	v := amended(t, founding(t), Amendment{Session: templateNamed(t, "new")})
+	v := buildInvitation(t, firstEdition(t), Amendment{Session: templateNamed(t, "new")})
 	for month, prefix := range map[string]string{
 		time.Now().AddDate(0, 0, -62).Format("2006-01"): "run-",
 		time.Now().AddDate(0, 0, 2).Format("2006-01"):   "new-",
@@ -185,13 +185,13 @@ func TestInvitationChangesFromNow(t *testing.T) {
 }
 
 func TestInvitationRepeatedAmendment(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	first.Earlier = []*Consortium{consortiumWith(t, "alice", "bob", "erin")}
 	second := Amendment{From: "2030-03", Session: templateNamed(t, "new"), CA: "none"}
 	for _, editions := range [][]Amendment{{first}, {first, second}} {
-		want := amended(t, editions...).Fingerprint()
+		want := buildInvitation(t, editions...).Fingerprint()
 		for _, again := range []Amendment{editions[len(editions)-1], {}} {
-			if v := amended(t, append(editions, again)...); v.Fingerprint() != want {
+			if v := buildInvitation(t, append(editions, again)...); v.Fingerprint() != want {
 				t.Errorf("%+v has added an edition:\n%s", again, v.Marshal())
 			}
 		}
@@ -199,10 +199,10 @@ func TestInvitationRepeatedAmendment(t *testing.T) {
 }
 
 func TestInvitationFormerRosters(t *testing.T) {
-	first := founding(t)
+	first := firstEdition(t)
 	earlier, four := consortiumWith(t, "alice", "bob", "erin"), consortiumWith(t, "alice", "bob", "charlie", "dora")
 	first.Earlier = []*Consortium{earlier}
-	v := amended(t, first, Amendment{Consortium: four}, Amendment{Consortium: first.Consortium})
+	v := buildInvitation(t, first, Amendment{Consortium: four}, Amendment{Consortium: first.Consortium})
 	c, err := ParseConsortium("f", v.Marshal())
 	if err != nil {
 		t.Fatal(err)
@@ -217,7 +217,7 @@ func TestInvitationFormerRosters(t *testing.T) {
 }
 
 func TestInvitationFingerprint(t *testing.T) {
-	v := amended(t, founding(t), Amendment{From: "2030-03", Log: "OTHER"})
+	v := buildInvitation(t, firstEdition(t), Amendment{From: "2030-03", Log: "OTHER"})
 	text := string(v.Marshal())
 	for name, mailed := range map[string]string{
 		"CRLF":             strings.ReplaceAll(text, "\n", "\r\n"),
@@ -254,11 +254,11 @@ func TestInvitationFingerprint(t *testing.T) {
 	}
 }
 
-func TestInvitationContinues(t *testing.T) {
-	first := founding(t)
+func TestInvitationMustExtendAccepted(t *testing.T) {
+	first := firstEdition(t)
 	four := Amendment{From: "2030-03", Consortium: consortiumWith(t, "alice", "bob", "charlie", "dora")}
 	faster := Amendment{From: "2030-04", Session: fileWith(t, strings.Replace(invitedTemplate, "0.8", "0.5", 1))}
-	one, two, three := amended(t, first), amended(t, first, four), amended(t, first, four, faster)
+	one, two, three := buildInvitation(t, first), buildInvitation(t, first, four), buildInvitation(t, first, four, faster)
 	if lines, err := two.Changes(two); lines != nil || err != nil {
 		t.Errorf("the same again: %q, %v", lines, err)
 	}
@@ -282,8 +282,8 @@ func TestInvitationContinues(t *testing.T) {
 	first.Log = "OTHER"
 	for name, v := range map[string]*Invitation{
 		"older":                 two,
-		"forked":                amended(t, founding(t), faster, four),
-		"of another beginning":  amended(t, first, four, faster),
+		"forked":                buildInvitation(t, firstEdition(t), faster, four),
+		"of another beginning":  buildInvitation(t, first, four, faster),
 		"a longer last section": extended("alert_share: 0.5\n"),
 		"that, and an edition":  extended("alert_share: 0.5\n-- from 2031-01 --\n"),
 		"a longer last edition": extended("-- ca.pem --\n"),
@@ -296,9 +296,9 @@ func TestInvitationContinues(t *testing.T) {
 }
 
 func TestInvitationRefused(t *testing.T) {
-	text := string(amended(t, founding(t)).Marshal())
+	text := string(buildInvitation(t, firstEdition(t)).Marshal())
 	head, _, _ := strings.Cut(text, "\n")
-	_, key := authority(t, "first")
+	_, key := testCA(t, "first")
 	next := text + "-- from 2030-03 --\n"
 	cases := map[string]string{
 		"empty":                 "",
@@ -331,8 +331,8 @@ func TestAmendmentRefused(t *testing.T) {
 	template := func(old, new string) Amendment {
 		return Amendment{Session: fileWith(t, strings.Replace(invitedTemplate, old, new, 1))}
 	}
-	_, key := authority(t, "first")
-	v := amended(t, founding(t))
+	_, key := testCA(t, "first")
+	v := buildInvitation(t, firstEdition(t))
 	for name, a := range map[string]Amendment{
 		"version 2": {Session: fileWith(t, strings.NewReplacer("version: 3", "version: 2",
 			"key_bits: 2048", "key_session: keys").Replace(invitedTemplate))},
@@ -366,7 +366,7 @@ func TestAmendmentRefused(t *testing.T) {
 		func(a *Amendment) { a.Servers = nil },
 		func(a *Amendment) { a.Session = "" },
 	} {
-		first := founding(t)
+		first := firstEdition(t)
 		omit(&first)
 		if _, err := new(Invitation).Amend(first); err == nil {
 			t.Errorf("incomplete first edition %d: accepted", i)
@@ -377,11 +377,11 @@ func TestAmendmentRefused(t *testing.T) {
 // A party uses the latest servers and CA from its invitation, but does not yet switch to a log that
 // is scheduled for a future month.
 func TestInvitationConnection(t *testing.T) {
-	old, _ := authority(t, "first")
-	current, key := authority(t, "second")
+	old, _ := testCA(t, "first")
+	current, key := testCA(t, "second")
 	bundle := fileWith(t, "\ufeff"+old+key+"subject=second\r\n\ufeff"+current)
 	const moved = "tls://new.example.com:4222"
-	editions := []Amendment{founding(t)}
+	editions := []Amendment{firstEdition(t)}
 	for _, c := range []struct {
 		change             Amendment
 		server, log, roots string
@@ -395,7 +395,7 @@ func TestInvitationConnection(t *testing.T) {
 		{Amendment{CA: "none"}, moved, "OTHER", ""},
 	} {
 		editions = append(editions, c.change)
-		v := amended(t, editions...)
+		v := buildInvitation(t, editions...)
 		p, err := invitedParty(t, v, "")
 		if err != nil {
 			t.Fatal(err)
@@ -413,7 +413,7 @@ func TestInvitationConnection(t *testing.T) {
 }
 
 func TestPartyWithInvitation(t *testing.T) {
-	v := amended(t, founding(t))
+	v := buildInvitation(t, firstEdition(t))
 	const monthly = "monthly:\n  exports: in\n  mapping: map.yaml\n  labels: labels.csv\n"
 	p, err := invitedParty(t, v, "servers: [wss://gate.example.com:443]\nca: own.pem\nlog: OWN\n"+monthly)
 	if err != nil {
@@ -454,7 +454,7 @@ func TestPartyWithInvitation(t *testing.T) {
 }
 
 func TestInvitationCompletesAMapping(t *testing.T) {
-	v := amended(t, founding(t), Amendment{
+	v := buildInvitation(t, firstEdition(t), Amendment{
 		From: "2030-03", Consortium: consortiumWith(t, "alice", "bob", "charlie", "dora"),
 		Codes: fileWith(t, invitedCodes+"  DORANL2A: dora\n"),
 	})
@@ -501,7 +501,7 @@ func TestInvitationCompletesAMapping(t *testing.T) {
 // FuzzParseInvitation checks that every accepted invitation round-trips and yields a change
 // summary, a consortium and a session.
 func FuzzParseInvitation(f *testing.F) {
-	f.Add(amended(f, founding(f), Amendment{From: "2030-03", CA: "none"}).Marshal())
+	f.Add(buildInvitation(f, firstEdition(f), Amendment{From: "2030-03", CA: "none"}).Marshal())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		v, err := ParseInvitation("f", data)
 		if err != nil {
@@ -529,7 +529,7 @@ func FuzzParseInvitation(f *testing.F) {
 }
 
 func TestInvitationLimitsItsEditions(t *testing.T) {
-	text := string(amended(t, founding(t)).Marshal())
+	text := string(buildInvitation(t, firstEdition(t)).Marshal())
 	const edition = "-- from 2030-01 --\n"
 	for more, valid := range map[string]bool{
 		strings.Repeat(edition, maxEditions-1):          true,

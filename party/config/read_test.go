@@ -90,7 +90,7 @@ func TestPassphrase(t *testing.T) {
 
 // TestPassphraseFromCommandOrPipe reads a passphrase from a command's output and from a pipe, as
 // created by the shell's <(command).
-func TestPassphraseFromElsewhere(t *testing.T) {
+func TestPassphraseFromCommandOrPipe(t *testing.T) {
 	for _, c := range []struct {
 		command    []string
 		want, fail string
@@ -139,15 +139,15 @@ func TestPassphraseIsInterrupted(t *testing.T) {
 // TestCheckMode checks which permissions are accepted on a secret file.
 func TestCheckMode(t *testing.T) {
 	for _, c := range []struct {
-		mode   fs.FileMode
-		handed bool // root owns the file and the process is not root
-		ok     bool
+		mode           fs.FileMode
+		providedByRoot bool // root owns the file and the process is not root
+		ok             bool
 	}{
 		{0o600, false, true}, {0o400, false, true}, {0o440, false, false}, {0o604, false, false},
 		{0o440, true, true}, {0o640, true, true}, {0o460, true, false}, {0o444, true, false}, {0o441, true, false},
 	} {
-		if err := checkMode(c.mode, c.handed); (err == nil) != c.ok {
-			t.Errorf("mode %04o, handed over: %t: %v", c.mode, c.handed, err)
+		if err := checkMode(c.mode, c.providedByRoot); (err == nil) != c.ok {
+			t.Errorf("mode %04o, handed over: %t: %v", c.mode, c.providedByRoot, err)
 		}
 	}
 }
@@ -158,20 +158,20 @@ func TestReadAll(t *testing.T) {
 	if err != nil || string(data) != "abcd" {
 		t.Errorf("%q, %v", data, err)
 	}
-	_, err = readAll(endless{}, 4)
+	_, err = readAll(endlessReader{}, 4)
 	wantError(t, err, "exceeds 4 bytes")
-	data, err = readAll(io.MultiReader(strings.NewReader("ab"), broken{}), 4)
+	data, err = readAll(io.MultiReader(strings.NewReader("ab"), failingReader{}), 4)
 	if string(data) != "ab" || !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("%q, %v", data, err)
 	}
 }
 
 // endlessReader is a reader that never reaches EOF. It leaves the buffer unchanged.
-type endless struct{}
+type endlessReader struct{}
 
-func (endless) Read(p []byte) (int, error) { return len(p), nil }
+func (endlessReader) Read(p []byte) (int, error) { return len(p), nil }
 
 // failingReader is a reader that always returns an error.
-type broken struct{}
+type failingReader struct{}
 
-func (broken) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
+func (failingReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }

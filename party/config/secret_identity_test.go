@@ -193,15 +193,15 @@ func TestIdentityKeys(t *testing.T) {
 // TestNewIdentityErrors checks the errors for an invalid name or role and for a faulty random
 // source.
 func TestNewIdentityErrors(t *testing.T) {
-	_, err := NewIdentity("all", Member, endless{})
+	_, err := NewIdentity("all", Member, endlessReader{})
 	wantError(t, err, `"all" is reserved`)
-	_, err = NewIdentity("alice", "boss", endless{})
+	_, err = NewIdentity("alice", "boss", endlessReader{})
 	wantError(t, err, `role "boss"`, "member, auditor or operator")
-	_, err = NewIdentity("alice", Member, broken{})
+	_, err = NewIdentity("alice", Member, failingReader{})
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Error(err)
 	}
-	_, err = NewIdentity("alice", Member, endless{}) // leaves the seed all zeros
+	_, err = NewIdentity("alice", Member, endlessReader{}) // leaves the seed all zeros
 	wantError(t, err, "no seed")
 }
 

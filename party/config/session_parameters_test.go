@@ -12,7 +12,7 @@ import (
 	"riskprop/party/config"
 )
 
-func TestParametersGiveTheSessionOfAFile(t *testing.T) {
+func TestParametersMatchSessionFile(t *testing.T) {
 	const flow = "iterations: 3, delta: 0.8, "
 	deadline := time.Date(2031, 5, 1, 14, 0, 0, 999, time.FixedZone("", 7200))
 	for keys, p := range map[string]config.Parameters{

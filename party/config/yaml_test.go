@@ -67,7 +67,7 @@ func TestYAMLErrors(t *testing.T) {
 	}
 }
 
-func TestYAMLCauses(t *testing.T) {
+func TestYAMLErrorsNameLikelyCause(t *testing.T) {
 	for text, cause := range map[string]string{
 		"```yaml\nversion: 1\nname: secret\n```\n":          "Markdown fence",
 		"Here it is:\n\n```\nversion: 1\nname: secret\n```": "Markdown fence",

@@ -73,7 +73,7 @@ func TestFailingChild(t *testing.T) {
 	}
 }
 
-func TestServeEndsWithItsInput(t *testing.T) {
+func TestServeStopsWhenInputCloses(t *testing.T) {
 	var out bytes.Buffer
 	stuck := func(context.Context, Request) Reply {
 		<-t.Context().Done()
@@ -109,7 +109,7 @@ func TestLongestReplyFits(t *testing.T) {
 	}
 }
 
-func TestReadPassOverOrWait(t *testing.T) {
+func TestListIncludesSkipsOrAwaitsFiles(t *testing.T) {
 	const table = "from,to,amount\nA,B,1\n"
 	for _, c := range []struct {
 		names, text string

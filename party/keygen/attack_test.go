@@ -199,7 +199,7 @@ func TestRepeatedSession(t *testing.T) {
 
 // rushingAttacker is a malicious charlie who reads the others' messages in each round before
 // sending his own.
-type latecomer struct {
+type rushingAttacker struct {
 	*consortium
 	log     *partytest.Log
 	form    *biprime.Form
@@ -223,7 +223,7 @@ func knownModulus(form *biprime.Form) *big.Int {
 
 // others returns alice's and bob's broadcasts in the current round, or nil if either is not yet on
 // the log.
-func (l *latecomer) others() [][]byte {
+func (l *rushingAttacker) others() [][]byte {
 	var values [][]byte
 	for _, name := range l.roster.Names()[:2] {
 		record := l.log.Records[fmt.Sprintf("risk.%s.keygen.%d.all.%s.0", l.manifest.Session, l.machine.Number(), name)]
@@ -238,7 +238,7 @@ func (l *latecomer) others() [][]byte {
 
 // alter forges charlie's broadcasts so that the first candidate has the modulus l.n and passes the
 // biprimality tests.
-func (l *latecomer) alter(round string, chunk party.Chunk) party.Chunk {
+func (l *rushingAttacker) alter(round string, chunk party.Chunk) party.Chunk {
 	others := l.others()
 	if chunk.To != party.Everybody || others == nil || (round != "moduli" && !l.chosen) {
 		return chunk
@@ -269,9 +269,9 @@ func (l *latecomer) alter(round string, chunk party.Chunk) party.Chunk {
 }
 
 // noWithholding wraps a round so that its messages are published immediately.
-type early struct{ party.Round }
+type noWithholding struct{ party.Round }
 
-func (r early) Plan() party.Plan {
+func (r noWithholding) Plan() party.Plan {
 	plan := r.Round.Plan()
 	plan.Messages = slices.Clone(plan.Messages)
 	for i := range plan.Messages {
@@ -280,9 +280,9 @@ func (r early) Plan() party.Plan {
 	return plan
 }
 
-func (r early) Next(in party.Inbox) (party.Round, error) {
+func (r noWithholding) Next(in party.Inbox) (party.Round, error) {
 	next, err := r.Round.Next(in)
-	return early{next}, err
+	return noWithholding{next}, err
 }
 
 // TestChosenModulus simulates a member that sends last in every round, to force a modulus whose
@@ -291,7 +291,7 @@ func (r early) Next(in party.Inbox) (party.Round, error) {
 func TestChosenModulus(t *testing.T) {
 	for _, withheld := range []bool{false, true} {
 		c := newConsortium(t, 3, 1, 256)
-		charlie := &latecomer{consortium: c, log: replaytest.NewLog(t, c.roster), form: c.form(t)}
+		charlie := &rushingAttacker{consortium: c, log: replaytest.NewLog(t, c.roster), form: c.form(t)}
 		charlie.n = knownModulus(charlie.form)
 		var machines []*party.Machine
 		for i, id := range c.ids {
@@ -303,7 +303,7 @@ func TestChosenModulus(t *testing.T) {
 				first = partytest.Cheat(first, charlie.alter)
 			}
 			if !withheld {
-				first = early{first}
+				first = noWithholding{first}
 			}
 			session := party.Session{Proto: schema.Keygen, ID: c.manifest.Session, Roster: c.roster}
 			m, err := party.NewMachine(session, id, [32]byte{}, first)

@@ -59,7 +59,7 @@ func TestCrashEverywhere(t *testing.T) {
 // TestCrashEverywhereWithFiveParties is like TestCrashEverywhere with t = 2, which adds the
 // sieve-reduce round. It crashes dave (party 4), who is among the 2t+1 parties that multiply but
 // not the t+1 that share units.
-func TestCrashEverywhereOfFive(t *testing.T) {
+func TestCrashEverywhereWithFiveParties(t *testing.T) {
 	long.Test(t)
 	runs, err := twoAttempts(t, 5, 2, "s47").CrashEverywhere(3, partytest.Recorded, partytest.Stride)
 	if err != nil {

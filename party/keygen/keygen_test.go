@@ -224,8 +224,8 @@ func TestStartRefuses(t *testing.T) {
 func TestNobodyIsFramed(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	n := c.run(t)[0].Key.N
-	const inVain = 0 // the sums of the first pass are used modulo N only
-	for round, changes := range map[string]int{"product": inVain, "product.2": 1, "prove": 1} {
+	const noEffect = 0 // the sums of the first pass are used modulo N only
+	for round, changes := range map[string]int{"product": noEffect, "product.2": 1, "prove": 1} {
 		alice := c.altered(t, c.ids[0], c.manifest, func(name string, chunk party.Chunk) party.Chunk {
 			if name != round || (chunk.To != 1 && chunk.To != party.Everybody) {
 				return chunk
@@ -246,12 +246,12 @@ func TestNobodyIsFramed(t *testing.T) {
 			machines = append(machines, c.machine(t, id, c.manifest))
 		}
 		err := partytest.Run(replaytest.NewLog(t, c.roster), machines...)
-		if changes == inVain && err != nil {
+		if changes == noEffect && err != nil {
 			t.Errorf("%s: %v", round, err)
 		}
 		failedWithoutBlame := errors.Is(err, paillier.ErrVerification) && party.Culprit(err) == "" &&
 			!errors.Is(err, party.ErrInput)
-		if changes != inVain && !failedWithoutBlame {
+		if changes != noEffect && !failedWithoutBlame {
 			t.Errorf("%s: %v", round, err)
 		}
 	}
@@ -307,7 +307,7 @@ func TestKeyIDCoversTheKey(t *testing.T) {
 
 // TestConfirmChecksEveryBase checks that a modulus is rejected even if only the last base fails the
 // biprimality test.
-func TestConfirmLooksAtEveryBase(t *testing.T) {
+func TestConfirmChecksEveryBase(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	// This name yields a batch with a single valid modulus. A protocol change requires a new name.
 	c.manifest.Session = "test0"

@@ -112,7 +112,7 @@ func (w *tracedSession) candidates(check func(a *keygen.Attempt, c int)) {
 //   - Modulo m0, the first party's pieces are -1 and all others are 0.
 //   - Each piece includes its own random multiple of m0·M.
 //   - The values published in the moduli round interpolate to N, which is 1 modulo m0.
-func TestEveryCandidateOfASessionHasTheForm(t *testing.T) {
+func TestEveryCandidateHasRequiredForm(t *testing.T) {
 	long.Gate(t)
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		found, multiples := map[string]bool{}, map[string]bool{}
@@ -266,7 +266,7 @@ func TestTheFirstBiprimeIsChosen(t *testing.T) {
 // TestConfirmUsesFreshBases recomputes the confirm round's values from the pieces of p and q
 // (PROTOCOL.md, section 2.7). If a base were reused, or known before N, a modulus with more than
 // two factors could pass.
-func TestConfirmTakesNewBases(t *testing.T) {
+func TestConfirmUsesFreshBases(t *testing.T) {
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		a := w.Attempts[len(w.Attempts)-1]
 		if len(a.Powers) != w.n || len(a.Powers[0]) != 40*len(a.Confirmed) {
@@ -291,7 +291,7 @@ func TestConfirmTakesNewBases(t *testing.T) {
 // 3]). The summed shares of φ(N) must be a degree-t sharing of Δ·φ(N), and both passes must satisfy
 // checkPass. After the second pass, θ must be Δ^-1 mod N, and the key shares must be a sharing of
 // (Δ⁴·φ(N)·β - Δ^-1 mod N)/N.
-func TestSharesOfTheKeyAreThoseOfTheText(t *testing.T) {
+func TestKeySharesMatchSpecification(t *testing.T) {
 	everySession(t, func(t *testing.T, w *tracedSession) {
 		last := w.Attempts[len(w.Attempts)-1]
 		n := w.done[0].Key.N

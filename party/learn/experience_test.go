@@ -19,13 +19,13 @@ import (
 
 // peerExperience returns the experience files of banks b and c, which have reported all their
 // mules. The noise level matches the learn command's.
-var taught = sync.OnceValue(func() (files []*Experience) {
+var peerExperience = sync.OnceValue(func() (files []*Experience) {
 	random := rand.New(rand.NewPCG(1, 1))
 	addNoise := func(sum, sensitivity int64) (int64, error) {
 		return sum + int64(1.39*float64(sensitivity)*random.NormFloat64()), nil
 	}
 	for i, name := range []string{"b", "c"} {
-		files = append(files, must(history(reporting(usual(uint64(10+i), name), 0, mules)).Release(addNoise)))
+		files = append(files, must(history(reporting(standardFeatures(uint64(10+i), name), 0, mules)).Release(addNoise)))
 	}
 	return files
 })
@@ -51,25 +51,25 @@ func secretSum(t *testing.T, months ...Month) (sums []float64, claimed float64) 
 	return sums, claimed
 }
 
-const extremes = "hub,0\nvast,0\ntiny,0\nidle,0\n"
+const extremeAccounts = "hub,0\nvast,0\ntiny,0\nidle,0\n"
 
 // extremeFeatures returns features that include four extreme accounts: a hub, one with huge
 // amounts, one with a tiny amount, and one without payments.
-func extreme(seed uint64) *Features {
+func extremeFeatures(seed uint64) *Features {
 	accounts, transactions, _ := bank(seed, 100, 10)
 	for i := range 300 {
 		transactions += fmt.Sprintf("h%d,b,hub,a,100,7\nhub,a,k%[1]d,b,99,7\n", i)
 	}
 	transactions += "1,b,vast,a,900000000000,0\nvast,a,2,b,900000000000,0\n,,vast,a,900000000000,0\n"
-	return read(accounts+extremes, transactions+"1,b,tiny,a,0.01,59\n")
+	return read(accounts+extremeAccounts, transactions+"1,b,tiny,a,0.01,59\n")
 }
 
 // Reporting one more account must change the sums by at most the sensitivity. The bound must also
 // be tight, to avoid adding unnecessary noise.
 func TestSensitivity(t *testing.T) {
-	one, two := extreme(1), extreme(2)
+	one, two := extremeFeatures(1), extremeFeatures(2)
 	accounts, _, _ := bank(1, 100, 0)
-	idle := read(accounts+extremes, columns+"\n")
+	idle := read(accounts+extremeAccounts, columns+"\n")
 	for name, c := range map[string]struct {
 		months []*Features
 		listed []int // indices of the months that list the extra report
@@ -105,8 +105,8 @@ func TestSensitivity(t *testing.T) {
 
 // If the noise mechanism ignores its input, the experience file must reveal nothing about the
 // labels, including their number and which months have any.
-func TestReleaseKnowsOnlyTheNoisySum(t *testing.T) {
-	one, two := extreme(1), extreme(2)
+func TestReleaseUsesLabelsOnlyViaNoisySum(t *testing.T) {
+	one, two := extremeFeatures(1), extremeFeatures(2)
 	file := func(seed uint64, months ...Month) []byte {
 		random := rand.New(rand.NewPCG(seed, 1))
 		return encoded(must(history(months...).Release(func(_, _ int64) (int64, error) {
@@ -132,7 +132,7 @@ func TestReleaseKnowsOnlyTheNoisySum(t *testing.T) {
 // Even with extreme noise, Release must produce a file that other banks accept.
 func TestReleaseWithVastNoise(t *testing.T) {
 	for _, noise := range []int64{-1000 * sensitivity, 1000 * sensitivity} {
-		x := must(past().Release(func(sum, _ int64) (int64, error) { return sum + noise, nil }))
+		x := must(pastHistory().Release(func(sum, _ int64) (int64, error) { return sum + noise, nil }))
 		if _, err := ParseExperience(ledger.File{Data: encoded(x)}); err != nil {
 			t.Errorf("noise %d: %v", noise, err)
 		}
@@ -140,7 +140,7 @@ func TestReleaseWithVastNoise(t *testing.T) {
 }
 
 func TestReleaseNeedsReports(t *testing.T) {
-	if _, err := history(reporting(later(), 0, MinReported-1)).Release(nil); !errors.Is(err, ErrTooFew) {
+	if _, err := history(reporting(laterMonth(), 0, MinReported-1)).Release(nil); !errors.Is(err, ErrTooFew) {
 		t.Error(err)
 	}
 }
@@ -181,14 +181,14 @@ func TestDigest(t *testing.T) {
 
 // precision returns m's average precision at finding the mules in laterMonth.
 func precision(m *Model) float64 {
-	return judge(must(m.Score(later(), nil)).Scores, first(mules, size)).AveragePrecision
+	return judge(must(m.Score(laterMonth(), nil)).Scores, markFirst(mules, size)).AveragePrecision
 }
 
 func TestConsultHelps(t *testing.T) {
 	long.NoRace(t)
-	few := history(reporting(past().months[0].Features, mules-3, mules+2)) // three mules and two false reports
+	few := history(reporting(pastHistory().months[0].Features, mules-3, mules+2)) // three mules and two false reports
 	alone := must(few.Train(t.Context(), 1))
-	advised := must(few.Consult(alone, taught()))
+	advised := must(few.Consult(alone, peerExperience()))
 	if len(advised.Experience) != 2 || !advised.Checked || !(precision(advised) > precision(alone)+0.05) {
 		t.Errorf("few reports: %v alone, and %v with %d files, checked: %v",
 			precision(alone), precision(advised), len(advised.Experience), advised.Checked)
@@ -199,34 +199,34 @@ func TestConsultHelps(t *testing.T) {
 	if again := must(few.Consult(advised, nil)); precision(again) != precision(alone) {
 		t.Error("earlier files are not replaced")
 	}
-	none := must(history(Month{Features: later()}).Consult(nil, taught()))
+	none := must(history(Month{Features: laterMonth()}).Consult(nil, peerExperience()))
 	if none.Reported != 0 || none.Checked || !(precision(none) > 0.6) {
 		t.Errorf("no reports: %v, from %d reports, checked: %v", precision(none), none.Reported, none.Checked)
 	}
 }
 
 // modifiedExperience returns a copy of bank b's experience file with change applied.
-func changed(change func(x *Experience)) *Experience {
-	x := *taught()[0]
+func modifiedExperience(change func(x *Experience)) *Experience {
+	x := *peerExperience()[0]
 	x.Weights, x.Features = slices.Clone(x.Weights), slices.Clone(x.Features)
 	change(&x)
 	return &x
 }
 
-func TestConsultChooses(t *testing.T) {
+func TestConsultFiltersFiles(t *testing.T) {
 	long.NoRace(t)
-	b, c := taught()[0], taught()[1]
-	inverted := changed(func(x *Experience) { floats.Scale(-1, x.Weights) })
-	own := changed(func(x *Experience) { x.Bank = "a" })
-	unlabelled := history(Month{Features: later()})
+	b, c := peerExperience()[0], peerExperience()[1]
+	inverted := modifiedExperience(func(x *Experience) { floats.Scale(-1, x.Weights) })
+	own := modifiedExperience(func(x *Experience) { x.Bank = "a" })
+	unlabelled := history(Month{Features: laterMonth()})
 	for name, c := range map[string]struct {
 		history *History
 		files   []*Experience
 		used    string
 	}{
-		"inverted":            {past(), []*Experience{inverted, c}, "c"},
-		"only inverted":       {past(), []*Experience{inverted}, ""},
-		"own":                 {past(), []*Experience{own, b, own}, "b"},
+		"inverted":            {pastHistory(), []*Experience{inverted, c}, "c"},
+		"only inverted":       {pastHistory(), []*Experience{inverted}, ""},
+		"own":                 {pastHistory(), []*Experience{own, b, own}, "b"},
 		"nothing to check on": {unlabelled, []*Experience{inverted}, "b"},
 	} {
 		m := must(c.history.Consult(pastModel(), c.files))
@@ -234,7 +234,7 @@ func TestConsultChooses(t *testing.T) {
 		for _, x := range m.Experience {
 			used += x.Bank
 		}
-		if used != c.used || m.Checked != (c.history == past()) {
+		if used != c.used || m.Checked != (c.history == pastHistory()) {
 			t.Errorf("%s: the files of %q are used, checked: %v", name, used, m.Checked)
 		}
 	}
@@ -245,14 +245,14 @@ func TestConsultChooses(t *testing.T) {
 
 func TestConsultRefuses(t *testing.T) {
 	for name, files := range map[string][]*Experience{
-		"two of one bank": {taught()[0], taught()[1], changed(func(x *Experience) { x.Reports++ })},
-		"another time":    {changed(func(x *Experience) { x.Time = "period" })},
-		"another feature": {changed(func(x *Experience) { x.Features[3] = "age" })},
-		"another order":   {changed(func(x *Experience) { slices.Reverse(x.Features) })},
-		"fewer features":  {changed(func(x *Experience) { x.Features, x.Weights = x.Features[1:], x.Weights[2:] })},
+		"two of one bank": {peerExperience()[0], peerExperience()[1], modifiedExperience(func(x *Experience) { x.Reports++ })},
+		"another time":    {modifiedExperience(func(x *Experience) { x.Time = "period" })},
+		"another feature": {modifiedExperience(func(x *Experience) { x.Features[3] = "age" })},
+		"another order":   {modifiedExperience(func(x *Experience) { slices.Reverse(x.Features) })},
+		"fewer features":  {modifiedExperience(func(x *Experience) { x.Features, x.Weights = x.Features[1:], x.Weights[2:] })},
 	} {
 		for _, m := range []*Model{pastModel(), nil} {
-			if _, err := past().Consult(m, files); err == nil {
+			if _, err := pastHistory().Consult(m, files); err == nil {
 				t.Errorf("%s: no error", name)
 			}
 		}
@@ -263,9 +263,9 @@ func TestConsultRefuses(t *testing.T) {
 // scores to 0 or 1.
 func TestShiftedFileIsLevelled(t *testing.T) {
 	for _, bias := range []float64{-9, 9} {
-		shifted := changed(func(x *Experience) { x.Weights[len(x.Weights)-1] = bias })
-		m := must(history(Month{Features: later()}).Consult(nil, []*Experience{shifted}))
-		scores := slices.Sorted(slices.Values(must(m.Score(later(), nil)).Scores))
+		shifted := modifiedExperience(func(x *Experience) { x.Weights[len(x.Weights)-1] = bias })
+		m := must(history(Month{Features: laterMonth()}).Consult(nil, []*Experience{shifted}))
+		scores := slices.Sorted(slices.Values(must(m.Score(laterMonth(), nil)).Scores))
 		if high := scores[size*98/100]; !(high >= 0.01 && high <= 0.4 && precision(m) > 0.6) {
 			t.Errorf("bias %v: the 98th percentile is %v, the average precision %v", bias, high, precision(m))
 		}
@@ -278,9 +278,9 @@ func TestShiftedFileIsLevelled(t *testing.T) {
 // Claiming more than maxWeight reports gives a bank no extra influence.
 func TestClaimedReportsAreCapped(t *testing.T) {
 	scores := func(reports int) *Result {
-		liar := changed(func(x *Experience) { x.Reports = reports })
-		files := []*Experience{must(ParseExperience(ledger.File{Data: encoded(liar)})), taught()[1]}
-		return must(must(history(Month{Features: later()}).Consult(nil, files)).Score(later(), nil))
+		inflated := modifiedExperience(func(x *Experience) { x.Reports = reports })
+		files := []*Experience{must(ParseExperience(ledger.File{Data: encoded(inflated)})), peerExperience()[1]}
+		return must(must(history(Month{Features: laterMonth()}).Consult(nil, files)).Score(laterMonth(), nil))
 	}
 	if capped := scores(maxWeight); !reflect.DeepEqual(scores(math.MaxInt), capped) {
 		t.Error("the claim counts")

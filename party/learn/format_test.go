@@ -32,14 +32,14 @@ func TestStoredModel(t *testing.T) {
 	long.NoRace(t)
 	for name, m := range map[string]*Model{
 		"own reports":     pastModel(),
-		"with experience": must(past().Consult(pastModel(), taught())),
-		"only experience": must(history(Month{Features: later()}).Consult(nil, taught())),
+		"with experience": must(pastHistory().Consult(pastModel(), peerExperience())),
+		"only experience": must(history(Month{Features: laterMonth()}).Consult(nil, peerExperience())),
 	} {
 		stored := must(ParseModel(ledger.File{Data: encoded(m)}))
 		if !strings.HasPrefix(stored.Notice, "SECRET") || stored.Bank != "a" || stored.Reported != m.Reported {
 			t.Errorf("%s: %+v, %d reported", name, stored.header, stored.Reported)
 		}
-		for _, f := range []*Features{past().months[0].Features, later()} {
+		for _, f := range []*Features{pastHistory().months[0].Features, laterMonth()} {
 			if !reflect.DeepEqual(must(stored.Score(f, []string{"00003"})), must(m.Score(f, []string{"00003"}))) {
 				t.Errorf("%s: the results differ", name)
 			}
@@ -51,7 +51,7 @@ func TestStoredModel(t *testing.T) {
 }
 
 func TestScoreRefuses(t *testing.T) {
-	if _, err := pastModel().Score(later(), []string{"stranger"}); err == nil {
+	if _, err := pastModel().Score(laterMonth(), []string{"stranger"}); err == nil {
 		t.Error("an unknown account is reported")
 	}
 	if _, err := pastModel().Score(read("id,risk_score\n1,0\n", columns+"\n"), nil); err == nil {
@@ -60,7 +60,7 @@ func TestScoreRefuses(t *testing.T) {
 }
 
 func TestParseExperience(t *testing.T) {
-	good := encoded(taught()[0])
+	good := encoded(peerExperience()[0])
 	var indented bytes.Buffer
 	if err := json.Indent(&indented, good, "\r", " "); err != nil {
 		t.Fatal(err)
@@ -70,24 +70,24 @@ func TestParseExperience(t *testing.T) {
 			t.Errorf("%s is read as %+v", file, got)
 		}
 	}
-	lie := func(change func(x *Experience)) []byte { return encoded(changed(change)) }
+	forged := func(change func(x *Experience)) []byte { return encoded(modifiedExperience(change)) }
 	for name, file := range map[string][]byte{
-		"a weight less":      lie(func(x *Experience) { x.Weights = x.Weights[1:] }),
-		"a weight more":      lie(func(x *Experience) { x.Weights = append(x.Weights, 0) }),
-		"no weights":         lie(func(x *Experience) { x.Weights = nil }),
-		"a feature less":     lie(func(x *Experience) { x.Features = x.Features[1:] }),
-		"a large weight":     lie(func(x *Experience) { x.Weights[0] = -maxNorm - 0.1 }),
-		"many large weights": lie(func(x *Experience) { x.Weights = slices.Repeat([]float64{2}, len(x.Weights)) }),
-		"overflowing norm":   lie(func(x *Experience) { copy(x.Weights, []float64{1.7e308, 1.7e308}) }),
-		"no reports":         lie(func(x *Experience) { x.Reports = 0 }),
-		"negative reports":   lie(func(x *Experience) { x.Reports = -40 }),
-		"no bank":            lie(func(x *Experience) { x.Bank = "" }),
-		"a path as bank":     lie(func(x *Experience) { x.Bank = "../b" }),
-		"escapes in bank":    lie(func(x *Experience) { x.Bank = "b\x1b[2J" }),
-		"a long bank":        lie(func(x *Experience) { x.Bank = strings.Repeat("b", 1000) }),
-		"no version":         lie(func(x *Experience) { x.Version = 0 }),
-		"a later version":    lie(func(x *Experience) { x.Version++ }),
-		"another format":     lie(func(x *Experience) { x.Format = "\x1b[2J" }),
+		"a weight less":      forged(func(x *Experience) { x.Weights = x.Weights[1:] }),
+		"a weight more":      forged(func(x *Experience) { x.Weights = append(x.Weights, 0) }),
+		"no weights":         forged(func(x *Experience) { x.Weights = nil }),
+		"a feature less":     forged(func(x *Experience) { x.Features = x.Features[1:] }),
+		"a large weight":     forged(func(x *Experience) { x.Weights[0] = -maxNorm - 0.1 }),
+		"many large weights": forged(func(x *Experience) { x.Weights = slices.Repeat([]float64{2}, len(x.Weights)) }),
+		"overflowing norm":   forged(func(x *Experience) { copy(x.Weights, []float64{1.7e308, 1.7e308}) }),
+		"no reports":         forged(func(x *Experience) { x.Reports = 0 }),
+		"negative reports":   forged(func(x *Experience) { x.Reports = -40 }),
+		"no bank":            forged(func(x *Experience) { x.Bank = "" }),
+		"a path as bank":     forged(func(x *Experience) { x.Bank = "../b" }),
+		"escapes in bank":    forged(func(x *Experience) { x.Bank = "b\x1b[2J" }),
+		"a long bank":        forged(func(x *Experience) { x.Bank = strings.Repeat("b", 1000) }),
+		"no version":         forged(func(x *Experience) { x.Version = 0 }),
+		"a later version":    forged(func(x *Experience) { x.Version++ }),
+		"another format":     forged(func(x *Experience) { x.Format = "\x1b[2J" }),
 		"infinite weight":    edited(t, good, `"weights":[`, `"weights":[1e999,`),
 		"too many reports":   edited(t, good, `"reports":`, `"reports":99999999999999999999`),
 		"an unknown field":   edited(t, good, `{`, `{"\u001b[2J":1,`),
@@ -154,7 +154,7 @@ func TestParseModelRefuses(t *testing.T) {
 		"no knowledge":       forged(func(m *Model, _ *member) { m.Reported, m.Experience = 0, nil }),
 		"null experience":    forged(func(m *Model, _ *member) { m.Experience[0] = nil }),
 		"a bad experience":   forged(func(m *Model, _ *member) { m.Experience[0].Reports = -MinReported }),
-		"a wider experience": forged(func(m *Model, _ *member) { m.Experience = taught() }),
+		"a wider experience": forged(func(m *Model, _ *member) { m.Experience = peerExperience() }),
 		"a short regression": forged(func(_ *Model, m *member) { m.Linear = m.Linear[1:] }),
 		"a short profile":    forged(func(_ *Model, m *member) { m.Profile = m.Profile[1:] }),
 		"an empty tree":      forged(func(_ *Model, m *member) { m.Trees[0] = nil }),

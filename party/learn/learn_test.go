@@ -57,7 +57,7 @@ func train(t testing.TB, f *Features, reported []string, seed uint64) *Result {
 const size, mules = 300, 45
 
 // standardFeatures returns one month of features for the standard test bank.
-func usual(seed uint64, name string) *Features {
+func standardFeatures(seed uint64, name string) *Features {
 	accounts, transactions, _ := bank(seed, size, mules)
 	f := read(accounts, transactions)
 	f.Ledger.Bank = name
@@ -78,21 +78,23 @@ func history(months ...Month) *History { return must(NewHistory(months)) }
 // Shared read-only fixtures: the standard test bank's history with 15 reports, its model, and a
 // later month.
 var (
-	past      = sync.OnceValue(func() *History { return history(reporting(usual(1, "a"), 0, 15)) })
-	pastModel = sync.OnceValue(func() *Model { return must(past().Train(context.Background(), 1)) })
-	later     = sync.OnceValue(func() *Features { return usual(2, "a") })
+	pastHistory = sync.OnceValue(func() *History { return history(reporting(standardFeatures(1, "a"), 0, 15)) })
+	pastModel   = sync.OnceValue(func() *Model { return must(pastHistory().Train(context.Background(), 1)) })
+	laterMonth  = sync.OnceValue(func() *Features { return standardFeatures(2, "a") })
 )
 
 // markFirst returns total booleans, of which the first n are true.
-func first(n, of int) []bool { return append(slices.Repeat([]bool{true}, n), make([]bool, of-n)...) }
+func markFirst(n, total int) []bool {
+	return append(slices.Repeat([]bool{true}, n), make([]bool, total-n)...)
+}
 
 func TestFindsTheUnreported(t *testing.T) {
-	month := past().months[0]
+	month := pastHistory().months[0]
 	r := must(pastModel().Score(month.Features, month.Select(month.Labels.ByID).Reported))
 	if slices.Min(r.Scores[:15]) != 1 || slices.Max(r.Scores[15:]) >= 1 || slices.Min(r.Scores) < 0 {
 		t.Errorf("scores %v", r.Scores)
 	}
-	if q := judge(r.Scores[15:], first(mules-15, size-15)); q.AveragePrecision < 0.6 {
+	if q := judge(r.Scores[15:], markFirst(mules-15, size-15)); q.AveragePrecision < 0.6 {
 		t.Errorf("on the unreported: %+v", q)
 	}
 	if q := r.Quality; q.BaseRate != 0.05 || q.AUC < 0.9 {
@@ -118,7 +120,7 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 	// The sent scores must not reveal the reported accounts either, by their size or their
 	// rounding.
 	r := must(m.Score(read(accounts, transactions), ids[:reports]))
-	if q := judge(r.Sent, first(reports, len(ids))); !(math.Abs(q.AUC-0.5) <= 0.1) {
+	if q := judge(r.Sent, markFirst(reports, len(ids))); !(math.Abs(q.AUC-0.5) <= 0.1) {
 		t.Errorf("sent: %+v", q)
 	}
 	if !slices.Equal(r.Sent[reports:], r.Scores[reports:]) {

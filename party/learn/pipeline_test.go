@@ -72,16 +72,16 @@ func TestScaleOwn(t *testing.T) {
 
 func TestPipelineScalesTheModel(t *testing.T) {
 	p := Pipeline{Model: pastModel(), HideReports: true}
-	h := history(reporting(later(), 0, 3))
+	h := history(reporting(laterMonth(), 0, 3))
 	before := must(p.Run(t.Context(), h))
-	released := must(pastModel().Score(later(), before.Reported))
+	released := must(pastModel().Score(laterMonth(), before.Reported))
 	if len(before.Reported) != 3 || !slices.Equal(before.Scores, released.Scores) {
 		t.Error("without a mean, the pipeline differs from Model.Score")
 	}
 	p.MeanScore = 0.01
 	hidden := must(p.Run(t.Context(), h))
 	wantScaled(t, before.Sent, hidden.Sent, 0.01)
-	if without := must(p.Run(t.Context(), history(Month{Features: later()}))); !slices.Equal(hidden.Sent, without.Sent) {
+	if without := must(p.Run(t.Context(), history(Month{Features: laterMonth()}))); !slices.Equal(hidden.Sent, without.Sent) {
 		t.Error("hidden reports change the scale")
 	}
 	p.HideReports = false
@@ -90,7 +90,7 @@ func TestPipelineScalesTheModel(t *testing.T) {
 	}
 }
 
-func TestOnlyCurrentReportsGiveOne(t *testing.T) {
+func TestOnlyCurrentReportsScoreOne(t *testing.T) {
 	october, november := dated("2026-10-01", "2026-10-31", "c", "m"), dated("2026-11-02", "2026-11-25", "m", "n")
 	for name, c := range map[string]struct{ october, november, want string }{
 		"dated":                    {"", "m,reported,2026-10-20 n,reported,2026-11-02", "n"},

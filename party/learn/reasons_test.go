@@ -15,7 +15,7 @@ import (
 // reason.
 func TestReasonsNameThePlantedBehaviour(t *testing.T) {
 	t.Parallel()
-	f := later()
+	f := laterMonth()
 	scores := must(pastModel().Score(f, nil)).Sent
 	rows := must(csv.NewReader(bytes.NewReader(pastModel().Reasons(f, scores))).ReadAll())
 	if header := strings.Join(rows[0], ","); header != "id,score,behaviour,level,log_odds" {

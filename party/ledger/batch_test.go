@@ -19,7 +19,7 @@ func compareEdges(a, b Edge) int {
 }
 
 // formatResult formats a ledger or read error for comparison.
-func described(l *Ledger, err error) string {
+func formatResult(l *Ledger, err error) string {
 	if problems, several := err.(*Problems); several {
 		return fmt.Sprint(problems.Count, problems.First)
 	} else if err != nil {
@@ -46,7 +46,7 @@ func compareBatches(t *testing.T, transactions []byte, size int) (accepted int) 
 		if err == nil {
 			accepted++
 		}
-		if got, want := described(files.read(rules.Itemized(), "alice", banks, size)), described(l, err); got != want {
+		if got, want := formatResult(files.read(rules.Itemized(), "alice", banks, size)), formatResult(l, err); got != want {
 			t.Fatalf("reconcile %v, batches from %d bytes:\n%q\ngives\n%s\nand line by line\n%s",
 				rules.Reconcile, size, transactions, got, want)
 		}
@@ -122,12 +122,12 @@ func largeFiles(rows int) Files {
 }
 
 // countingSource counts the rows read sequentially rather than in concurrent batches.
-type countedText struct {
+type countingSource struct {
 	rowSource
 	rows int
 }
 
-func (c *countedText) next(t *Table) error {
+func (c *countingSource) next(t *Table) error {
 	c.rows++
 	return c.rowSource.next(t)
 }
@@ -141,7 +141,7 @@ func TestForksReadMostRows(t *testing.T) {
 		if err := r.readAccounts(files.Accounts, open); err != nil {
 			t.Fatal(err)
 		}
-		counted := new(countedText)
+		counted := new(countingSource)
 		err := r.readTransactions(files.Transactions, func(f Input, columns []string, required int) (*Table, error) {
 			table, err := open(f, columns, required)
 			counted.rowSource, table.text = table.text, counted
@@ -160,7 +160,7 @@ func TestForksReadMostRows(t *testing.T) {
 
 // A compact ledger must have the same edges and digest as the default form, whether it was read,
 // converted or derived.
-func TestFormsAgree(t *testing.T) {
+func TestCompactMatchesDefaultForm(t *testing.T) {
 	random := rand.New(rand.NewPCG(27, 3))
 	for read := 0; read < max(5, long.Count(20)); {
 		files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", oddTransactions(random)},
@@ -212,7 +212,7 @@ func TestMarkSettledWithinABatch(t *testing.T) {
 			strings.Repeat("b,bob,a0,alice,5,,1\n", 10_050) + rows[1] + rows[2] // beyond the decimal mark look-ahead
 		files := Files{Accounts: File{"A.csv", []byte(batchAccounts)}, Transactions: File{"T.csv", []byte(text)}}
 		rules := Rules{Reconcile: true}.Itemized()
-		if described(files.Read(rules, "alice", banks)) != described(files.read(rules, "alice", banks, 0)) {
+		if formatResult(files.Read(rules, "alice", banks)) != formatResult(files.read(rules, "alice", banks, 0)) {
 			t.Errorf("%s: other payments than line by line", name)
 		}
 	}

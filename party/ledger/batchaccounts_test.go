@@ -40,7 +40,7 @@ func TestBatchesChangeNoAccountOrScore(t *testing.T) {
 		files := Files{Accounts: file, Transactions: File{"T.csv", []byte(goodHeader)}}
 		for _, reconcile := range []bool{false, true} {
 			l, err := files.read(Rules{Reconcile: reconcile, OwnFunds: true, Itemize: true}, "alice", banks, batch)
-			text += described(l, err)
+			text += formatResult(l, err)
 			if err == nil {
 				accepted++
 			}
@@ -49,7 +49,7 @@ func TestBatchesChangeNoAccountOrScore(t *testing.T) {
 			text += fmt.Sprintln(line, s)
 			return nil
 		}); err != nil {
-			text += described(nil, err)
+			text += formatResult(nil, err)
 		}
 		return text
 	}

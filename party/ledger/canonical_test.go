@@ -2,7 +2,7 @@ package ledger
 
 import "testing"
 
-func TestTwins(t *testing.T) {
+func TestIDsDifferingOnlyInCase(t *testing.T) {
 	read := func(reconcile bool, accounts, rows string) (*Ledger, error) {
 		return Read(Rules{Reconcile: reconcile}, "alice", []string{"alice", "bob"}, File{Data: []byte("id,risk_score\n" + accounts)},
 			File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n" + rows)})

@@ -62,7 +62,7 @@ func TestHistoryOfAnAccount(t *testing.T) {
 
 // A label must be interpreted consistently: it gives the status Reported exactly when it is used
 // for training and excluded from evaluation.
-func TestOneMeaningOfAWord(t *testing.T) {
+func TestLabelMeaningIsConsistent(t *testing.T) {
 	for meaning, words := range map[string][]string{
 		Reported: {"Closed - SAR Filed", "SAR", "sar_filed", "SARFiled", "gemeldet", "Gemeld"},
 		Cleared:  {"Closed - No SAR", "kein Verdacht", "false_positive", "Closed - No Action"},
@@ -138,7 +138,7 @@ func TestEachDayIsParsedOnce(t *testing.T) {
 	}
 }
 
-func TestOrderOfAnExportDecidesNothing(t *testing.T) {
+func TestJournalIgnoresExportRowOrder(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	pick := func(texts ...string) string { return texts[random.IntN(len(texts))] }
 	l := &Ledger{months: map[month]int{202610: 1}}
@@ -173,7 +173,7 @@ func TestOrderOfAnExportDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestWithdrawalsAreNamed(t *testing.T) {
+func TestWithdrawnReportsCauseWarnings(t *testing.T) {
 	for _, text := range []string{
 		"id,label,date x7,reported,2026-10-03 x7,cleared,2026-10-03",
 		"id,label,date x7,SAR,2026-10-03 x7,false_positive,2026-10",

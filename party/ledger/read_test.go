@@ -277,7 +277,7 @@ func TestErrorsInTransactions(t *testing.T) {
 
 // readWithRules reads a fixture with own funds, outside banks and several payment kinds under
 // rules.
-func ruled(t *testing.T, rules Rules) *Ledger {
+func readWithRules(t *testing.T, rules Rules) *Ledger {
 	l, err := Read(rules, "alice", banks, File{"A.csv", []byte("id,risk_score,own_funds\na1,0.1,500.00\na2,0.9,0.00\na3,0,\n")},
 		File{"T.csv", []byte(strings.TrimSpace(goodHeader) + ",kind\n" +
 			",,a2,alice,70,1,\n" + // own funds in period 1
@@ -301,29 +301,29 @@ func TestRules(t *testing.T) {
 	left := paid
 	left.LeftOut = true
 	counts := Counts{FromOutside: 2, ToOutside: 1, OwnFunds: 2}
-	if l := ruled(t, Rules{}); !slices.Equal(l.Edges, []Edge{paid, rent}) || l.Counts != counts {
+	if l := readWithRules(t, Rules{}); !slices.Equal(l.Edges, []Edge{paid, rent}) || l.Counts != counts {
 		t.Errorf("reference: %v, %+v", l.Edges, l.Counts)
 	}
-	if l := ruled(t, Rules{OwnFunds: true}); !slices.Equal(l.Edges, []Edge{cash[0], paid, rent, cash[1]}) || l.Counts != counts {
+	if l := readWithRules(t, Rules{OwnFunds: true}); !slices.Equal(l.Edges, []Edge{cash[0], paid, rent, cash[1]}) || l.Counts != counts {
 		t.Errorf("own funds: %v, %+v", l.Edges, l.Counts)
 	}
 	counts.LeftOut = 1
-	if l := ruled(t, Rules{LeaveOut: []string{"wages"}}); !slices.Equal(l.Edges, []Edge{left, rent}) || l.Counts != counts {
+	if l := readWithRules(t, Rules{LeaveOut: []string{"wages"}}); !slices.Equal(l.Edges, []Edge{left, rent}) || l.Counts != counts {
 		t.Errorf("without wages: %v, %+v", l.Edges, l.Counts)
 	}
-	if ruled(t, Rules{LeaveOut: []string{"wages"}}).Digest() == ruled(t, Rules{}).Digest() {
+	if readWithRules(t, Rules{LeaveOut: []string{"wages"}}).Digest() == readWithRules(t, Rules{}).Digest() {
 		t.Error("an edge that is left out has the same digest")
 	}
 	counts.LeftOut = 0
 	outside := Edge{Destination: a("a3"), Amount: money(t, "61")}
-	if l := ruled(t, Rules{Outside: true}); !slices.Equal(l.Edges, []Edge{paid, outside, rent}) || l.Counts != counts {
+	if l := readWithRules(t, Rules{Outside: true}); !slices.Equal(l.Edges, []Edge{paid, outside, rent}) || l.Counts != counts {
 		t.Errorf("with income from outside: %v, %+v", l.Edges, l.Counts)
 	}
 }
 
 // Payers at outside banks share one endpoint, so their equal payments must not be counted as
 // duplicates.
-func TestOutsidePayersAreNoDuplicates(t *testing.T) {
+func TestOutsidePayersAreNotDuplicates(t *testing.T) {
 	rows := goodHeader + "x,dave,a1,alice,10,0\ny,dave,a1,alice,10,0\nb1,bob,a1,alice,10,0\nb1,bob,a1,alice,10,0\n"
 	l, err := Read(DefaultRules(), "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(rows)})
 	if err != nil || l.Counts.Repeated != 1 {
@@ -344,7 +344,7 @@ func TestOneCurrency(t *testing.T) {
 	}
 }
 
-func TestALeftOutKindWithoutTheColumnIsMentioned(t *testing.T) {
+func TestLeaveOutWarnsWithoutKindColumn(t *testing.T) {
 	l, err := Read(Rules{LeaveOut: []string{"rent", "wages"}}, "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(goodHeader)})
 	const want = "T.csv: no kind column: only the other banks' data can identify the transactions that the session excludes (rent, wages)"
 	if err != nil || !slices.Equal(l.Warnings, []string{want}) {
@@ -354,7 +354,7 @@ func TestALeftOutKindWithoutTheColumnIsMentioned(t *testing.T) {
 
 // Excluding a kind that matches no transaction causes a warning, because this bank may name it
 // differently.
-func TestALeftOutKindThatNobodyHasIsMentioned(t *testing.T) {
+func TestLeaveOutWarnsIfNoKindMatches(t *testing.T) {
 	const text = "id_source,bank_source,id_destination,bank_destination,amount,kind\na1,alice,a2,alice,5,wages\n"
 	for kind, want := range map[string][]string{
 		"wages": nil,

@@ -72,7 +72,7 @@ func (l Ledger) withoutPayments() *Ledger {
 
 // When adding a field to these types, include it in the snapshot and increment the version in
 // package cache.
-func TestSnapshotKnowsAllFields(t *testing.T) {
+func TestSnapshotCoversAllFields(t *testing.T) {
 	for kind, want := range map[reflect.Type]int{
 		reflect.TypeFor[Ledger](): 13, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
 		reflect.TypeFor[directory](): 4, reflect.TypeFor[Payments](): 8, reflect.TypeFor[Payment](): 8,

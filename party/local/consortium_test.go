@@ -30,7 +30,7 @@ func ledgers(t *testing.T) (list []*ledger.Ledger) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	for _, b := range [][3]string{{"alice", "a,0.9", "a,alice,b,bob,10\n"}, {"bob", "b,0.1"}, {"charlie", "c,0.3"}} {
 		files := ledger.Files{Accounts: ledger.File{Data: []byte("id,risk_score\n" + b[1] + "\n")}, Transactions: ledger.File{Data: []byte(header + b[2])}}
-		l, err := files.Read(small.Rules(), b[0], banks)
+		l, err := files.Read(smallParams.Rules(), b[0], banks)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,11 +40,11 @@ func ledgers(t *testing.T) (list []*ledger.Ledger) {
 }
 
 // smallParams specifies one iteration with a short key.
-var small = config.Parameters{KeyBits: 256, Delta: []float64{0.5}}
+var smallParams = config.Parameters{KeyBits: 256, Delta: []float64{0.5}}
 
 func smallKey(t *testing.T) *schema.KeygenManifest {
 	t.Helper()
-	m, err := small.Keygen(len(banks))
+	m, err := smallParams.Keygen(len(banks))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func inMemory(t *testing.T, hook func(bank string, step mem.Step) error) *Consor
 var errDisk = errors.New("the disk is on fire")
 
 // When one member's log fails, all members stop, and that member's error is the one returned.
-func TestOneFails(t *testing.T) {
+func TestLogFailureStopsAllMembers(t *testing.T) {
 	for _, culprit := range []string{"alice", "bob", "charlie"} {
 		for _, op := range []mem.Op{mem.Append, mem.Get, mem.Deliver} {
 			for _, phase := range []mem.Phase{mem.Before, mem.After} {
@@ -94,13 +94,13 @@ func TestOneFails(t *testing.T) {
 
 // A member that refuses to continue keeps the detailed reason from its peers. Propagate must return
 // that detailed error, not the abort the peers see.
-func TestRefusal(t *testing.T) {
+func TestRefusalReturnsDetailedError(t *testing.T) {
 	c := inMemory(t, nil)
 	keys, err := c.GenerateKey(t.Context(), smallKey(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := small.Propagate(1)
+	m, err := smallParams.Propagate(1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,13 +116,13 @@ func TestRefusal(t *testing.T) {
 // A member's own error takes precedence over one that reports a peer's abort, regardless of their
 // order.
 func TestFailures(t *testing.T) {
-	told := &party.Aborted{By: "bob", Reason: "reasons"}
+	peerAbort := &party.Aborted{By: "bob", Reason: "reasons"}
 	own := errors.New("own")
 	for _, c := range []struct {
 		errs []error
 		want error
 	}{
-		{nil, nil}, {[]error{own}, own}, {[]error{told}, told}, {[]error{told, own, context.Canceled}, own}, {[]error{own, told, errDisk}, own},
+		{nil, nil}, {[]error{own}, own}, {[]error{peerAbort}, peerAbort}, {[]error{peerAbort, own, context.Canceled}, own}, {[]error{own, peerAbort, errDisk}, own},
 	} {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		f := failures{cancel: cancel}
@@ -139,7 +139,7 @@ func TestFailures(t *testing.T) {
 }
 
 // Every new consortium gives each bank a fresh, distinct identity.
-func TestMembersShareNothing(t *testing.T) {
+func TestIdentitiesAreUnique(t *testing.T) {
 	seen := make(map[[32]byte]bool)
 	for range 2 {
 		c := inMemory(t, nil)
@@ -159,7 +159,7 @@ func TestMembersShareNothing(t *testing.T) {
 }
 
 // If a bank fails while setting up a consortium or session, the error names that bank.
-func TestNoConsortium(t *testing.T) {
+func TestSetupErrors(t *testing.T) {
 	_, err := newConsortium(banks, func(bank string) (bus.Log, error) { return nil, errDisk }, client.Hooks{})
 	if !errors.Is(err, errDisk) || !strings.HasPrefix(err.Error(), "alice: ") {
 		t.Errorf("%v", err)
@@ -180,7 +180,7 @@ func TestNoConsortium(t *testing.T) {
 }
 
 // Cancelling the context makes the session return the cancellation cause.
-func TestStopping(t *testing.T) {
+func TestCancellationReturnsCause(t *testing.T) {
 	c := inMemory(t, nil)
 	cause := errors.New("enough")
 	ctx, cancel := context.WithCancelCause(t.Context())

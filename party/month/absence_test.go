@@ -12,15 +12,15 @@ const grace = 60
 
 // foldWithAbsence applies story (see parse) to a new Fold for four banks. The grace period has just
 // ended, so one bank may be absent.
-func sparing(story string) *month.Fold {
-	fold := month.New(sparingTerms())
+func foldWithAbsence(story string) *month.Fold {
+	fold := month.New(absenceTerms())
 	for _, r := range parse(story) {
 		fold.Apply(r)
 	}
 	return fold
 }
 
-func sparingTerms() month.Terms {
+func absenceTerms() month.Terms {
 	return month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c", "d"},
 		Threshold: 1, Edition: 2, Retries: true, Spare: 1, StartBy: now - grace, Grace: grace}
 }
@@ -51,14 +51,14 @@ func TestRoster(t *testing.T) {
 		"abc starting -d old, " + done:                     "done 1: done done done absent",
 		"abc starting old, " + done:                        "done 1: done done done ready", // the old edition omits d
 	} {
-		if got := outline(sparing(story).View(now)); got != want {
+		if got := outline(foldWithAbsence(story).View(now)); got != want {
 			t.Errorf("%s: %q, want %q", story, got, want)
 		}
 	}
 }
 
 func beat(fold *month.Fold, bank string, at int64) {
-	event := sparingTerms().Event(schema.MonthAlive, "run", at)
+	event := absenceTerms().Event(schema.MonthAlive, "run", at)
 	fold.Apply(month.Record{From: bank, Event: &event})
 }
 
@@ -79,14 +79,14 @@ func TestUnheard(t *testing.T) {
 		"no signs":          {"b ready", regular, "b alive old, c checked, c failed, d head unsigned", "bcd"},
 		"a pause":           {"b paused", regular, "a ready", "cd"},
 	} {
-		fold := sparing(c.before)
+		fold := foldWithAbsence(c.before)
 		for _, at := range c.beats {
-			beat(fold, "a", sparingTerms().StartBy+at)
+			beat(fold, "a", absenceTerms().StartBy+at)
 		}
 		for _, r := range parse(c.after) {
 			fold.Apply(r)
 		}
-		got := strings.Join(fold.Unheard("a").Names(sparingTerms().Members), "")
+		got := strings.Join(fold.Unheard("a").Names(absenceTerms().Members), "")
 		if got != c.want || fold.Unheard("c") != 0 { // a's heartbeats, honest or not, must not affect c's result
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
@@ -95,7 +95,7 @@ func TestUnheard(t *testing.T) {
 
 // The expected values are documented in docs/monthly.md.
 func TestHeartbeatsSlowDown(t *testing.T) {
-	fold := sparing("a ready")
+	fold := foldWithAbsence("a ready")
 	beats := 0
 	for at := int64(now); at < now+10*24*3600; beats++ {
 		beat(fold, "a", at)
@@ -112,8 +112,8 @@ func TestHeartbeatsSlowDown(t *testing.T) {
 
 // After a long wait, the observer's heartbeat interval exceeds a newly arrived bank's grace period.
 // A single gap must still not mark that bank as unheard.
-func TestOneOutageIsNoSilence(t *testing.T) {
-	fold := sparing("a ready")
+func TestSingleOutageDoesNotMarkBankUnheard(t *testing.T) {
+	fold := foldWithAbsence("a ready")
 	for i := range int64(50) {
 		beat(fold, "a", now+i*grace)
 	}
@@ -130,7 +130,7 @@ func TestOneOutageIsNoSilence(t *testing.T) {
 // member observes the silence.
 func TestUnheardBankIsAwaited(t *testing.T) {
 	for observers, want := range map[string]string{"a": "ready", "ab": "ready*"} {
-		fold := sparing("abc ready")
+		fold := foldWithAbsence("abc ready")
 		for at := int64(now); at <= now+grace; at += 15 {
 			for _, bank := range observers {
 				beat(fold, string(bank), at)
@@ -149,7 +149,7 @@ func TestAbsentBankIsToldToJoin(t *testing.T) {
 		"d ready, abc starting -d": false, "d ready old, abc starting -d": true,
 		"abc starting -d new, abc head 0 new, abc head 1, abc done new": true,
 	} {
-		view := sparing(story).View(now)
+		view := foldWithAbsence(story).View(now)
 		if d := view.Banks[3]; d.Awaited || (view.Action+d.Action != "") != want {
 			t.Errorf("%s: %+v", story, view)
 		}

@@ -62,11 +62,11 @@ func readAhead(t *testing.T, round timedTransfer, wrap func(bus.Log) bus.Log) (e
 	log := &remoteLog{Log: wrap(configs[1].Log)}
 	configs[1].Log, configs[1].Observe = log, func(e node.Event) {
 		if e.Kind == node.Sent {
-			early = log.reads.moved
+			early = log.reads.completed
 		}
 	}
 	_, errs := runAll(t.Context(), configs)
-	return early, log.reads.moved, errs[1]
+	return early, log.reads.completed, errs[1]
 }
 
 func unwrapped(log bus.Log) bus.Log { return log }
@@ -91,7 +91,7 @@ func TestReadsAheadWhileItComputes(t *testing.T) {
 	}
 }
 
-func TestReadingAheadKeepsToTheMemoryLimit(t *testing.T) {
+func TestReadAheadRespectsMemoryLimit(t *testing.T) {
 	runtime.GC()
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
@@ -105,12 +105,12 @@ func TestReadingAheadKeepsToTheMemoryLimit(t *testing.T) {
 }
 
 // corruptingLog corrupts records whose subject ends in suffix when they are read.
-type garbling struct {
+type corruptingLog struct {
 	bus.Log
 	suffix string
 }
 
-func (l garbling) Get(ctx context.Context, subject string) ([]byte, error) {
+func (l corruptingLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	data, err := l.Log.Get(ctx, subject)
 	if err == nil && strings.HasSuffix(subject, l.suffix) {
 		data[0]++
@@ -120,9 +120,9 @@ func (l garbling) Get(ctx context.Context, subject string) ([]byte, error) {
 
 // oversizedLog replaces alice's parts for bob with records of the largest size that the servers
 // allow.
-type inflating struct{ bus.Log }
+type oversizedLog struct{ bus.Log }
 
-func (l inflating) Get(ctx context.Context, subject string) ([]byte, error) {
+func (l oversizedLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	data, err := l.Log.Get(ctx, subject)
 	if err == nil && strings.Contains(subject, ".bob.alice.") {
 		data = make([]byte, bus.MaxRecord)
@@ -134,7 +134,7 @@ func (l inflating) Get(ctx context.Context, subject string) ([]byte, error) {
 // read-ahead.
 func TestOversizedPartsAreNotReadAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, func(log bus.Log) bus.Log { return inflating{log} })
+		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, func(log bus.Log) bus.Log { return oversizedLog{log} })
 		if early != 1 || !errors.Is(err, party.ErrMissing) {
 			t.Errorf("%d parts read ahead: %v", early, err)
 		}
@@ -145,7 +145,7 @@ func TestOversizedPartsAreNotReadAhead(t *testing.T) {
 // missing, and nobody is blamed.
 func TestPartsReadAheadAreVerified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		garbled := func(log bus.Log) bus.Log { return garbling{log, ".alice.3"} }
+		garbled := func(log bus.Log) bus.Log { return corruptingLog{log, ".alice.3"} }
 		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, garbled)
 		if early != longMessage || !errors.Is(err, party.ErrMissing) || party.Culprit(err) != "" {
 			t.Errorf("%d parts read ahead: %v", early, err)
@@ -154,7 +154,7 @@ func TestPartsReadAheadAreVerified(t *testing.T) {
 }
 
 // The grace period is extended, up to the deadline, for a member that keeps writing parts.
-func TestGraceAwaitsAMemberAtWork(t *testing.T) {
+func TestProgressExtendsGracePeriod(t *testing.T) {
 	const grace = time.Minute
 	for name, c := range map[string]struct {
 		parts, written int // parts per message; parts that charlie writes before stalling
@@ -214,7 +214,7 @@ func TestBatches(t *testing.T) {
 		t.Fatal(errs)
 	}
 	bob := w.transferNodes(t, round)[1]
-	bob.Log, bob.ReadOnly = garbling{bob.Log, ".alice.38"}, true
+	bob.Log, bob.ReadOnly = corruptingLog{bob.Log, ".alice.38"}, true
 	wrong := schema.Slot{Session: "s", Proto: schema.Keygen, To: "bob", From: "alice", Part: 38}
 	if _, err := node.Run(t.Context(), bob); !errors.Is(err, party.ErrMissing) || !strings.Contains(err.Error(), wrong.Subject()) {
 		t.Error(err)
@@ -222,9 +222,9 @@ func TestBatches(t *testing.T) {
 }
 
 // votedSelfMessage is a votedBulk in which charlie also has a long message addressed to himself.
-type votedOwn struct{ votedBulk }
+type votedSelfMessage struct{ votedBulk }
 
-func (r *votedOwn) Plan() party.Plan {
+func (r *votedSelfMessage) Plan() party.Plan {
 	plan := r.votedBulk.Plan()
 	plan.Messages = append(plan.Messages,
 		party.Message{From: 2, To: 2, Width: schema.MaxRecord / 2, Min: longMessage, Max: longMessage})
@@ -233,14 +233,14 @@ func (r *votedOwn) Plan() party.Plan {
 
 // A node must not request parts addressed to another member, because the servers deny access to
 // them.
-func TestAsksForNoForeignPart(t *testing.T) {
+func TestDoesNotRequestPartsForOtherMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		var configs []node.Config
 		for i := range 2 {
-			config := w.bulkNode(t, i, &votedOwn{votedBulk{bulk{parts: 2, compute: func(int) { time.Sleep(time.Second / 3) }}}})
+			config := w.bulkNode(t, i, &votedSelfMessage{votedBulk{bulk{parts: 2, compute: func(int) { time.Sleep(time.Second / 3) }}}})
 			config.Ticks, config.Grace = time.Tick(time.Second), time.Minute
-			config.Log = readsAhead{w.store.Open(func(step mem.Step) error {
+			config.Log = instantRemote{w.store.Open(func(step mem.Step) error {
 				if strings.Contains(step.Subject, ".charlie.charlie.") {
 					t.Errorf("member %d asks for %s", i, step.Subject)
 				}
@@ -255,6 +255,6 @@ func TestAsksForNoForeignPart(t *testing.T) {
 }
 
 // instantRemote is a bus.Remote with no latency.
-type readsAhead struct{ bus.Log }
+type instantRemote struct{ bus.Log }
 
-func (readsAhead) Window() (reads, writes int) { return testWindow, testWindow }
+func (instantRemote) Window() (reads, writes int) { return testWindow, testWindow }

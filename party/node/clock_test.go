@@ -139,7 +139,7 @@ func TestDeadline(t *testing.T) {
 
 // TestRestartAfterDeadlineAbort checks that a party that has aborted writes nothing new after a
 // restart, and returns the same error.
-func TestDeadlineTwice(t *testing.T) {
+func TestRestartAfterDeadlineAbort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		for range 2 {
@@ -162,7 +162,7 @@ func TestDeadlineTwice(t *testing.T) {
 func TestFailedAbort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := newWorld(t).config(t, 0, nil)
-		config.Log = &limited{Log: config.Log, after: 2}
+		config.Log = &limitedLog{Log: config.Log, remaining: 2}
 		config.Deadline = midnight
 		config.Ticks = time.Tick(time.Second)
 		if _, err := node.Run(t.Context(), config); !errors.Is(err, errWrite) {
@@ -174,13 +174,13 @@ func TestFailedAbort(t *testing.T) {
 var errWrite = errors.New("cannot write")
 
 // limitedLog accepts a fixed number of appends and then fails with errWrite.
-type limited struct {
+type limitedLog struct {
 	bus.Log
-	after int
+	remaining int
 }
 
-func (m *limited) Append(ctx context.Context, subject string, data []byte) error {
-	if m.after--; m.after < 0 {
+func (m *limitedLog) Append(ctx context.Context, subject string, data []byte) error {
+	if m.remaining--; m.remaining < 0 {
 		return errWrite
 	}
 	return m.Log.Append(ctx, subject, data)
@@ -216,7 +216,7 @@ func TestGrace(t *testing.T) {
 
 // TestHeadArrivesBeforeVote writes charlie's head just before alice votes to continue without him.
 // She must vote again, and the round must include his head.
-func TestGraceOvertaken(t *testing.T) {
+func TestHeadArrivesBeforeVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		configs := []node.Config{w.voter(t, 0), w.voter(t, 1)}
@@ -255,7 +255,7 @@ type overtakenLog struct {
 func (l *overtakenLog) Append(ctx context.Context, subject string, data []byte) error {
 	if subject == slotOf(1, "alice", schema.HeadPart).Subject() {
 		l.votes++
-		l.w.vote(l.t, "charlie", true)
+		l.w.writeFirstRound(l.t, "charlie", true)
 	}
 	return l.Log.Append(ctx, subject, data)
 }
@@ -263,12 +263,12 @@ func (l *overtakenLog) Append(ctx context.Context, subject string, data []byte) 
 // TestCrashBeforeVoting stops bob and charlie in the last round, after they send their heads but
 // before they vote. Alice must get her result without them, and again after a restart. They must
 // get theirs when they restart.
-func TestVanishedBeforeVoting(t *testing.T) {
+func TestCrashBeforeVoting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		configs := []node.Config{w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)}
 		for i, name := range []string{"bob", "charlie"} {
-			configs[1+i].Log = &deafLog{configs[1+i].Log, slotOf(5, name, schema.HeadPart).Subject()}
+			configs[1+i].Log = &rejectingLog{configs[1+i].Log, slotOf(5, name, schema.HeadPart).Subject()}
 		}
 		_, errs := w.runAll(t, t.Context(), configs)
 		if errs[0] != nil || !errors.Is(errs[1], errWrite) || !errors.Is(errs[2], errWrite) {
@@ -286,12 +286,12 @@ func TestVanishedBeforeVoting(t *testing.T) {
 }
 
 // rejectingLog fails every append to subject with errWrite.
-type deafLog struct {
+type rejectingLog struct {
 	bus.Log
 	subject string
 }
 
-func (l *deafLog) Append(ctx context.Context, subject string, data []byte) error {
+func (l *rejectingLog) Append(ctx context.Context, subject string, data []byte) error {
 	if subject == l.subject {
 		return errWrite
 	}
@@ -362,8 +362,8 @@ func TestStartAhead(t *testing.T) {
 func TestDeadlineOfExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.vote(t, "alice", true)
-		w.vote(t, "bob", true)
+		w.writeFirstRound(t, "alice", true)
+		w.writeFirstRound(t, "bob", true)
 		for _, name := range []string{"alice", "bob"} {
 			slot := slotOf(1, name, schema.HeadPart)
 			head := partytest.SignHead(slot, schema.Head{Transcript: schema.InitialTranscript(schema.Keygen, "s", w.roster),

@@ -13,13 +13,13 @@ import (
 )
 
 // missingRecordLog is a log whose Get reports one subject as missing.
-type thinLog struct {
+type missingRecordLog struct {
 	bus.Log
-	without string
+	missing string
 }
 
-func (l *thinLog) Get(ctx context.Context, subject string) ([]byte, error) {
-	if subject == l.without {
+func (l *missingRecordLog) Get(ctx context.Context, subject string) ([]byte, error) {
+	if subject == l.missing {
 		return nil, bus.ErrNone
 	}
 	return l.Log.Get(ctx, subject)
@@ -58,7 +58,7 @@ func TestReadHead(t *testing.T) {
 	}{
 		"no head": {head, head, bus.ErrNone}, "no page": {head, page, party.ErrMissing}, "noise": {other, page, schema.ErrUntrusted},
 	} {
-		if _, err := node.ReadHead(t.Context(), &thinLog{log, c.without.Subject()}, w.roster, c.slot); !errors.Is(err, c.want) {
+		if _, err := node.ReadHead(t.Context(), &missingRecordLog{log, c.without.Subject()}, w.roster, c.slot); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

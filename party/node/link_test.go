@@ -21,11 +21,11 @@ import (
 // transfer is a one-round protocol in which alice sends a single message, split into parts.
 type transfer struct {
 	bulk
-	to     int
-	fresh  bool
-	fill   byte
-	silent bool // send nothing; set for bob and charlie
-	vague  bool // plan a minimum size of 0, which disables read-ahead
+	to          int
+	fresh       bool
+	fill        byte
+	silent      bool // send nothing; set for bob and charlie
+	unknownSize bool // plan a minimum size of 0, which disables read-ahead
 }
 
 func (r *transfer) Plan() party.Plan {
@@ -35,7 +35,7 @@ func (r *transfer) Plan() party.Plan {
 		Messages: []party.Message{{To: r.to, Width: bulkWidth, Min: count, Max: count, Fresh: r.fresh}},
 		Collect:  func() party.Collector { return r },
 	}
-	if r.vague {
+	if r.unknownSize {
 		plan.Messages[0].Min = 0
 	}
 	return plan
@@ -95,7 +95,7 @@ func linkRates(b *testing.B, mbit, parts int, ahead bool, wrap func(bus.Log) bus
 	if err != nil {
 		b.Fatal(err)
 	}
-	configs := w.transferNodes(b, &transfer{bulk: bulk{parts: parts}, vague: !ahead})
+	configs := w.transferNodes(b, &transfer{bulk: bulk{parts: parts}, unknownSize: !ahead})
 	configs[0].Log, configs[1].Log, configs[2].Log = wrap(log), site.Open(b, "bob"), site.Open(b, "charlie")
 	var sent time.Time
 	var megabits float64

@@ -148,7 +148,7 @@ func TestRestart(t *testing.T) {
 	if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 		t.Fatal(errs)
 	}
-	want := contents(w.store)
+	want := logDigest(w.store)
 	stride := (steps - 1) / 6
 	if !long.Sampled() {
 		stride = 1 + steps/40
@@ -174,14 +174,14 @@ func TestRestart(t *testing.T) {
 		if err := errors.Join(<-bob, errors.Join(errs...)); err != nil {
 			t.Fatalf("crash at step %d: %v", crash, err)
 		}
-		if got := contents(w.store); got != want {
+		if got := logDigest(w.store); got != want {
 			t.Errorf("crash at step %d: the log is different", crash)
 		}
 	}
 }
 
 // logDigest returns a digest of the records in store that is independent of their order.
-func contents(store *mem.Store) [32]byte {
+func logDigest(store *mem.Store) [32]byte {
 	bySubject := make(map[string][]byte)
 	for _, record := range store.Records() {
 		bySubject[record.Subject] = record.Data
@@ -197,7 +197,7 @@ func contents(store *mem.Store) [32]byte {
 }
 
 // TestDuplicateInstances runs two instances of every party concurrently.
-func TestTwins(t *testing.T) {
+func TestDuplicateInstances(t *testing.T) {
 	w := newWorld(t)
 	var configs []node.Config
 	for i := range 6 {
@@ -300,7 +300,7 @@ func TestMissingPart(t *testing.T) {
 	for _, how := range []string{"lost", "changed"} {
 		w := newWorld(t)
 		configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)}
-		configs[0].Log = &damagedLog{Log: configs[0].Log, how: how, answers: 1000}
+		configs[0].Log = &damagedLog{Log: configs[0].Log, how: how, badReads: 1000}
 		configs[0].PartTimeout = time.Millisecond
 		_, errs := runAll(t.Context(), configs) // no replay: alice's view of the log differs from the store
 		if !errors.Is(errs[0], party.ErrMissing) || !strings.Contains(errs[0].Error(), "risk.s.keygen.0.all.bob.0 of bob") {
@@ -320,7 +320,7 @@ func TestMissingPart(t *testing.T) {
 func TestLaggingReplica(t *testing.T) {
 	w := newWorld(t)
 	configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)}
-	configs[0].Log = &damagedLog{Log: configs[0].Log, how: "lost", answers: 1}
+	configs[0].Log = &damagedLog{Log: configs[0].Log, how: "lost", badReads: 1}
 	if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 		t.Error(errs)
 	}
@@ -329,16 +329,16 @@ func TestLaggingReplica(t *testing.T) {
 // damagedLog drops or corrupts bob's first broadcast part for a limited number of reads.
 type damagedLog struct {
 	bus.Log
-	how     string
-	answers int
+	how      string
+	badReads int
 }
 
 func (d *damagedLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	data, err := d.Log.Get(ctx, subject)
-	if err != nil || !strings.HasSuffix(subject, ".0.all.bob.0") || d.answers == 0 {
+	if err != nil || !strings.HasSuffix(subject, ".0.all.bob.0") || d.badReads == 0 {
 		return data, err
 	}
-	d.answers--
+	d.badReads--
 	if d.how == "lost" {
 		return nil, fmt.Errorf("%s: %w", subject, bus.ErrNone)
 	}
@@ -388,7 +388,7 @@ func expectCulprit(t *testing.T, errs []error, culprit string) {
 
 // TestGarbageInHeadSlot writes garbage to the slot of bob's head. His error must not say that his
 // input has changed, and alice must log a warning.
-func TestStrangerInSlot(t *testing.T) {
+func TestGarbageInHeadSlot(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "bob", Part: schema.HeadPart}
 	if err := w.store.Open(nil).Append(t.Context(), slot.Subject(), []byte("x")); err != nil {
@@ -396,7 +396,7 @@ func TestStrangerInSlot(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	alice := w.config(t, 0, nil)
-	logged := make(lines, 100)
+	logged := make(lineWriter, 100)
 	alice.Logger = zerolog.New(logged).Level(zerolog.WarnLevel)
 	done := make(chan error)
 	go func() {
@@ -419,15 +419,15 @@ func TestStrangerInSlot(t *testing.T) {
 }
 
 // lineWriter is an io.Writer that sends each line of logger output to a channel.
-type lines chan string
+type lineWriter chan string
 
-func (l lines) Write(p []byte) (int, error) {
+func (l lineWriter) Write(p []byte) (int, error) {
 	l <- string(p)
 	return len(p), nil
 }
 
 // TestRosterMismatch checks the errors returned when one member uses a different roster.
-func TestOtherRoster(t *testing.T) {
+func TestRosterMismatch(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "charlie", Part: schema.HeadPart}
 	head := schema.Head{Transcript: [32]byte{1}}
@@ -445,7 +445,7 @@ func TestOtherRoster(t *testing.T) {
 
 // TestProtocolMismatch writes a head for charlie with a newer protocol version. Alice must report
 // the mismatch without blaming anyone.
-func TestOtherProtocol(t *testing.T) {
+func TestProtocolMismatch(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "charlie", Part: schema.HeadPart}
 	head := schema.Head{Protocol: schema.Protocol6 + 1}

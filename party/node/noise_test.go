@@ -82,7 +82,7 @@ func forgeries(t testing.TB, real bus.Record, other map[string][]byte) []bus.Rec
 		at(slot, real.Data[:len(real.Data)-1]),
 		at(slot, append(slices.Clone(real.Data), 0)),
 		at(slot, append([]byte{0xdc, 0, 3}, real.Data[1:]...)), // a longer encoding of the same values
-		at(slot, unsigned(real.Data)),
+		at(slot, corruptSignature(real.Data)),
 		at(slot, impostor),
 		at(slot, other[real.Subject]),
 		at(slot, other[replayed.Subject()]),
@@ -96,7 +96,7 @@ func forgeries(t testing.TB, real bus.Record, other map[string][]byte) []bus.Rec
 }
 
 // corruptSignature returns a copy of the encoded head raw with an invalid signature.
-func unsigned(raw []byte) []byte {
+func corruptSignature(raw []byte) []byte {
 	changed := slices.Clone(raw)
 	changed[len(changed)-1] ^= 1
 	return changed
@@ -136,7 +136,7 @@ func TestNoiseChangesNothing(t *testing.T) {
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-	if contents(w.store) != contents(quiet.store) || len(w.store.Records()) != len(want) {
+	if logDigest(w.store) != logDigest(quiet.store) || len(w.store.Records()) != len(want) {
 		t.Error("the log is different")
 	}
 	for i, s := range stats {
@@ -182,7 +182,7 @@ func TestStoredNoise(t *testing.T) {
 	replayed := slot
 	replayed.Session = "other"
 	real := partytest.SignHead(slot, schema.Head{Transcript: [32]byte{1}})
-	noise := [][]byte{[]byte("garbage"), make([]byte, bus.MaxHead), real, unsigned(real), other[replayed.Subject()],
+	noise := [][]byte{[]byte("garbage"), make([]byte, bus.MaxHead), real, corruptSignature(real), other[replayed.Subject()],
 		slices.Repeat([]byte{0x91}, bus.MaxHead)}
 	for i, data := range noise {
 		slot.Round = 100 + i
@@ -212,7 +212,7 @@ func TestStoredNoise(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if contents(clean) != contents(quiet.store) {
+	if logDigest(clean) != logDigest(quiet.store) {
 		t.Error("the log without the noise is different")
 	}
 }
@@ -262,7 +262,7 @@ func TestCheatsThroughNodes(t *testing.T) {
 
 // TestNoiseWarnsOnce checks that garbage in a member's head slots causes at most one warning per
 // round.
-func TestNoiseIsAWarningOnce(t *testing.T) {
+func TestNoiseWarnsOnce(t *testing.T) {
 	w := newWorld(t)
 	const flood = 50
 	log := w.store.Open(nil)

@@ -22,11 +22,11 @@ func slotOf(round int, from string, part schema.Part) schema.Slot {
 
 // writeFirstRound writes the named member's head for round 0 of partytest.Vote. If withPart is
 // true, it first writes the part that the head lists.
-func (v *world) vote(t *testing.T, from string, with bool) {
+func (v *world) writeFirstRound(t *testing.T, from string, withPart bool) {
 	t.Helper()
 	log := v.store.Open(nil)
 	part := schema.Encode(schema.PartBody{Width: 4, Data: []byte{9, 0, 0, 0}})
-	if with {
+	if withPart {
 		if err := log.Append(t.Context(), slotOf(0, from, 0).Subject(), part); err != nil {
 			t.Error(err)
 		}
@@ -65,10 +65,10 @@ func TestFailedRead(t *testing.T) {
 				return nil
 			}
 			charlie = true
-			w.vote(t, "charlie", true) // an honest head
+			w.writeFirstRound(t, "charlie", true) // an honest head
 			return errors.New("connection lost")
 		}}
-		w.vote(t, "bob", true)
+		w.writeFirstRound(t, "bob", true)
 		if _, err := node.Run(t.Context(), config); err == nil || !strings.Contains(err.Error(), "connection lost") {
 			t.Errorf("%v", err)
 		}
@@ -81,7 +81,7 @@ func TestPartIsNeverWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		configs := []node.Config{w.voter(t, 0), w.voter(t, 2)}
-		w.vote(t, "bob", false)
+		w.writeFirstRound(t, "bob", false)
 		if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 			t.Fatal(errs)
 		}
@@ -190,7 +190,7 @@ func (l *laggingLog) Tail(ctx context.Context, _ uint64, _ string, record func(b
 
 // TestAbortWithHeadsInTransit has alice abort at the deadline while the heads that complete the
 // round are in transit. She must return her own abort, which also ends the session for the others.
-func TestOwnAbortInTheWay(t *testing.T) {
+func TestAbortWithHeadsInTransit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		config := w.config(t, 0, nil)
@@ -218,18 +218,18 @@ func TestOwnAbortInTheWay(t *testing.T) {
 }
 
 // failingRound is a round whose Next method returns err.
-type failing struct {
+type failingRound struct {
 	partytest.Vote
 	err error
 }
 
-func (r *failing) Plan() party.Plan {
+func (r *failingRound) Plan() party.Plan {
 	plan := r.Vote.Plan()
 	plan.Majority = false
 	return plan
 }
 
-func (r *failing) Next(party.Inbox) (party.Round, error) { return nil, r.err }
+func (r *failingRound) Next(party.Inbox) (party.Round, error) { return nil, r.err }
 
 // TestAbortReasons checks how much an abort reveals to other members. A refusal publishes its
 // public reason but not its details, and an error in the party's own input publishes nothing.
@@ -244,12 +244,12 @@ func TestAbortReasons(t *testing.T) {
 	} {
 		w := newWorld(t)
 		m, err := party.NewMachine(party.Session{Proto: schema.Keygen, ID: "s", Roster: w.roster}, w.ids[0],
-			[32]byte{}, &failing{err: c.err})
+			[32]byte{}, &failingRound{err: c.err})
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.vote(t, "bob", true)
-		w.vote(t, "charlie", true)
+		w.writeFirstRound(t, "bob", true)
+		w.writeFirstRound(t, "charlie", true)
 		if _, err := node.Run(t.Context(), node.Config{Log: w.store.Open(nil), Roster: w.roster, Machine: m}); err == nil {
 			t.Errorf("%s: no error", name)
 		}

@@ -21,7 +21,7 @@ import (
 // TestStartAfterDeadline checks that a party that first starts after the deadline writes no abort,
 // which would make the session ID unusable. A party that has already sent its head, or that finds
 // an abort on the log, must return an abort error.
-func TestLate(t *testing.T) {
+func TestStartAfterDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		late := func(i int) error {
@@ -57,18 +57,18 @@ func TestLate(t *testing.T) {
 }
 
 // outageLog simulates a reader that loses its connection and finds no new records on reconnecting.
-type outage struct {
+type outageLog struct {
 	bus.Log
-	down atomic.Bool
-	back chan struct{} // each send makes Tail call caughtUp again
+	down        atomic.Bool
+	reconnected chan struct{} // each send makes Tail call caughtUp again
 }
 
-func (l *outage) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error,
+func (l *outageLog) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error,
 	caughtUp func() error) error {
 	go func() {
 		for {
 			select {
-			case <-l.back:
+			case <-l.reconnected:
 				caughtUp()
 			case <-ctx.Done():
 				return
@@ -83,7 +83,7 @@ func (l *outage) Tail(ctx context.Context, after uint64, filter string, record f
 func TestOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		config := newWorld(t).voter(t, 0)
-		log := &outage{Log: config.Log, back: make(chan struct{})}
+		log := &outageLog{Log: config.Log, reconnected: make(chan struct{})}
 		config.Log, config.Connected = log, func() bool { return !log.down.Load() }
 		config.Deadline = midnight.Add(time.Minute)
 		var waits atomic.Int32
@@ -105,7 +105,7 @@ func TestOutage(t *testing.T) {
 		if waits.Load() != 2 || len(done) != 0 {
 			t.Errorf("%d reports of waiting; ended: %t", waits.Load(), len(done) != 0)
 		}
-		log.back <- struct{}{}
+		log.reconnected <- struct{}{}
 		var aborted *party.Aborted
 		if err := <-done; !errors.As(err, &aborted) || aborted.By != "alice" {
 			t.Error(err)

@@ -9,15 +9,15 @@ import (
 	"riskprop/schema"
 )
 
-type windowed struct{ bus.Log }
+type windowedLog struct{ bus.Log }
 
-func (windowed) Window() (reads, writes int) { return 2, 2 }
+func (windowedLog) Window() (reads, writes int) { return 2, 2 }
 
 // Caching must not reorder parts: a restarted party has an empty cache, and must encounter the same
 // invalid part first.
-func TestFoundPartsKeepTheirOrder(t *testing.T) {
+func TestCachedPartsKeepTheirOrder(t *testing.T) {
 	for found := range 1 << 6 {
-		n := &node{Config: Config{Log: windowed{mem.NewStore().Open(nil)}}, ctx: t.Context()}
+		n := &node{Config: Config{Log: windowedLog{mem.NewStore().Open(nil)}}, ctx: t.Context()}
 		n.cache = make(map[schema.Slot]cachedPart)
 		var want, got []schema.Slot
 		for part := range schema.Part(6) {

@@ -10,28 +10,28 @@ import (
 )
 
 // releasingRound is a transfer that holds a buffer from the previous round until it is released.
-type releasing struct {
+type releasingRound struct {
 	transfer
 	previous *[1 << 20]byte
 	collect  func()
 }
 
-func (r *releasing) Plan() party.Plan {
-	rest := r.Release().(*releasing) // so that the plan does not keep r alive
+func (r *releasingRound) Plan() party.Plan {
+	rest := r.Release().(*releasingRound) // so that the plan does not keep r alive
 	plan := rest.transfer.Plan()
 	plan.Collect = func() party.Collector { rest.collect(); return rest }
 	return plan
 }
 
-func (r *releasing) Release() party.Round {
-	return &releasing{transfer: r.transfer, collect: r.collect}
+func (r *releasingRound) Release() party.Round {
+	return &releasingRound{transfer: r.transfer, collect: r.collect}
 }
 
 // The previous round's memory must be freed before a large round creates its Collector, which may
 // allocate the same amount again.
 func TestReleasedMemoryIsCollectedFirst(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-	w, round := newWorld(t), &releasing{transfer: transfer{bulk: bulk{parts: longMessage}}, previous: new([1 << 20]byte)}
+	w, round := newWorld(t), &releasingRound{transfer: transfer{bulk: bulk{parts: longMessage}}, previous: new([1 << 20]byte)}
 	previous, freed := weak.Make(round.previous), false
 	round.collect = func() { freed = previous.Value() == nil }
 	configs := w.transferNodes(t, &transfer{bulk: round.bulk})

@@ -29,17 +29,17 @@ const testWindow = 4
 // parts are slightly faster, so transfers complete out of order.
 type remoteLog struct {
 	bus.Log
-	failing       string // if non-empty, appends to subjects with this suffix fail
+	failSuffix    string // if non-empty, appends to subjects with this suffix fail
 	reads, writes traffic
 }
 
 // traffic counts the parts read from, or written to, a remoteLog.
 type traffic struct {
-	mu                    sync.Mutex
-	inFlight, peak, moved int
+	mu                        sync.Mutex
+	inFlight, peak, completed int
 }
 
-func (c *traffic) pass(subject string, do func() error) error {
+func (c *traffic) transmit(subject string, do func() error) error {
 	slot, _ := schema.ParseSubject(subject)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,7 +57,7 @@ func (c *traffic) pass(subject string, do func() error) error {
 	c.inFlight--
 	err := do()
 	if err == nil {
-		c.moved++
+		c.completed++
 	}
 	return err
 }
@@ -65,8 +65,8 @@ func (c *traffic) pass(subject string, do func() error) error {
 func (l *remoteLog) Window() (reads, writes int) { return testWindow, testWindow }
 
 func (l *remoteLog) Append(ctx context.Context, subject string, data []byte) error {
-	return l.writes.pass(subject, func() error {
-		if l.failing != "" && strings.HasSuffix(subject, l.failing) {
+	return l.writes.transmit(subject, func() error {
+		if l.failSuffix != "" && strings.HasSuffix(subject, l.failSuffix) {
 			return errWrite
 		}
 		return l.Log.Append(ctx, subject, data)
@@ -74,7 +74,7 @@ func (l *remoteLog) Append(ctx context.Context, subject string, data []byte) err
 }
 
 func (l *remoteLog) Get(ctx context.Context, subject string) (data []byte, err error) {
-	err = l.reads.pass(subject, func() (err error) {
+	err = l.reads.transmit(subject, func() (err error) {
 		data, err = l.Log.Get(ctx, subject)
 		return err
 	})
@@ -86,7 +86,7 @@ func (l *remoteLog) Get(ctx context.Context, subject string) (data []byte, err e
 func (w *world) runRemote(t *testing.T, round transfer, failing string, want error) *remoteLog {
 	t.Helper()
 	configs := w.transferNodes(t, &round)
-	log := &remoteLog{Log: configs[0].Log, failing: failing}
+	log := &remoteLog{Log: configs[0].Log, failSuffix: failing}
 	if configs[0].Log = log; want != nil {
 		configs = configs[:1]
 	}
@@ -102,7 +102,7 @@ func TestWindow(t *testing.T) {
 	for fresh, peak := range map[bool]int{false: testWindow + 1, true: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			log := newWorld(t).runRemote(t, transfer{bulk: bulk{parts: 12}, fresh: fresh}, "", nil)
-			if log.writes.peak != peak || log.reads.peak != testWindow+1 || log.writes.moved != 12 || log.reads.moved != 12 {
+			if log.writes.peak != peak || log.reads.peak != testWindow+1 || log.writes.completed != 12 || log.reads.completed != 12 {
 				t.Errorf("fresh %t: writes %+v, reads %+v", fresh, &log.writes, &log.reads)
 			}
 		})
@@ -121,8 +121,8 @@ func TestRestartFillsAHole(t *testing.T) {
 			w, round := newWorld(t), transfer{bulk: bulk{parts: 8}}
 			first := w.runRemote(t, round, fmt.Sprint(".", hole), errWrite)
 			second := w.runRemote(t, round, "", nil)
-			if first.writes.moved+second.writes.moved != 8 || second.reads.moved != 8 {
-				t.Errorf("hole %d: %d and %d parts written, %d read", hole, first.writes.moved, second.writes.moved, second.reads.moved)
+			if first.writes.completed+second.writes.completed != 8 || second.reads.completed != 8 {
+				t.Errorf("hole %d: %d and %d parts written, %d read", hole, first.writes.completed, second.writes.completed, second.reads.completed)
 			}
 		})
 	}
@@ -130,15 +130,15 @@ func TestRestartFillsAHole(t *testing.T) {
 
 // A party restarted with changed input writes nothing, so the session can still resume with the
 // original input.
-func TestChangedInputSpoilsNoSlot(t *testing.T) {
+func TestChangedInputWritesNothing(t *testing.T) {
 	for _, to := range []int{1, party.Everybody} {
 		synctest.Test(t, func(t *testing.T) {
 			w, round := newWorld(t), transfer{bulk: bulk{parts: 12}, to: to}
 			w.runRemote(t, round, ".1", errWrite)
 			changed := round
 			changed.fill = 1
-			if log := w.runRemote(t, changed, "", party.ErrInput); log.writes.moved > 0 {
-				t.Errorf("to %d: %d parts of the changed input were written", to, log.writes.moved)
+			if log := w.runRemote(t, changed, "", party.ErrInput); log.writes.completed > 0 {
+				t.Errorf("to %d: %d parts of the changed input were written", to, log.writes.completed)
 			}
 			w.runRemote(t, round, "", nil)
 		})
@@ -158,8 +158,8 @@ func TestPrefetchContinuesOnTicks(t *testing.T) {
 			ticks <- time.Now()
 		}
 		synctest.Wait()
-		if log.reads.moved != parts {
-			t.Errorf("%d of %d parts were prefetched", log.reads.moved, parts)
+		if log.reads.completed != parts {
+			t.Errorf("%d of %d parts were prefetched", log.reads.completed, parts)
 		}
 	})
 }
@@ -191,7 +191,7 @@ func (l slowReads) Get(ctx context.Context, subject string) ([]byte, error) {
 
 // votedAbsent runs a majority round on logs wrapped by wrap, with a grace period shorter than any
 // download. It returns the members that alice's first vote lists as absent.
-func votesWithout(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string {
+func votedAbsent(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string {
 	t.Helper()
 	w := newWorld(t)
 	ticks := make(chan time.Time)
@@ -225,11 +225,11 @@ func votesWithout(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string 
 // A party on a slow link must not vote a member absent because its own download is unfinished. One
 // member's corrupt parts must not keep it from reading the other members' parts.
 func TestSlowReaderVotesFairly(t *testing.T) {
-	for _, lie := range []slowReads{{}, {garbled: "bob"}, {garbled: "bob", err: bus.ErrNone}} {
+	for _, fault := range []slowReads{{}, {garbled: "bob"}, {garbled: "bob", err: bus.ErrNone}} {
 		synctest.Test(t, func(t *testing.T) {
-			absent := votesWithout(t, 3, func(log bus.Log) bus.Log { return slowReads{log, lie.garbled, lie.err} })
-			if !slices.Equal(absent, strings.Fields(lie.garbled)) {
-				t.Errorf("garbled %q: alice votes without %v", lie.garbled, absent)
+			absent := votedAbsent(t, 3, func(log bus.Log) bus.Log { return slowReads{log, fault.garbled, fault.err} })
+			if !slices.Equal(absent, strings.Fields(fault.garbled)) {
+				t.Errorf("garbled %q: alice votes without %v", fault.garbled, absent)
 			}
 		})
 	}
@@ -252,7 +252,7 @@ func (l *laggingReads) Get(ctx context.Context, subject string) ([]byte, error) 
 
 // A sender must not be voted absent because a lagging replica interrupts the download of its
 // message.
-func TestLaggingReplicaCostsNoVote(t *testing.T) {
+func TestLaggingReplicaDoesNotExcludeSender(t *testing.T) {
 	const parts = 6
 	for first := range parts {
 		for misses := 1; misses <= 3; misses++ {
@@ -260,7 +260,7 @@ func TestLaggingReplicaCostsNoVote(t *testing.T) {
 				continue
 			}
 			synctest.Test(t, func(t *testing.T) {
-				absent := votesWithout(t, parts, func(log bus.Log) bus.Log { return &laggingReads{slowReads{Log: log}, first, misses} })
+				absent := votedAbsent(t, parts, func(log bus.Log) bus.Log { return &laggingReads{slowReads{Log: log}, first, misses} })
 				if len(absent) > 0 {
 					t.Errorf("%d misses from part %d: alice votes without %v", misses, first, absent)
 				}
@@ -300,7 +300,7 @@ func TestLaggingReplicaAfterTheDeadline(t *testing.T) {
 
 // A signed part that is missing from the log causes a single warning with its subject, before
 // PartTimeout ends the session.
-func TestAbsentPartIsNamed(t *testing.T) {
+func TestMissingPartWarnsOnce(t *testing.T) {
 	for to, name := range map[int]string{1: "bob", party.Everybody: schema.All} {
 		synctest.Test(t, func(t *testing.T) {
 			w, round := newWorld(t), transfer{bulk: bulk{parts: 2}, to: to}
@@ -329,7 +329,7 @@ func TestAbsentPartIsNamed(t *testing.T) {
 }
 
 // A replica that lags before and after a long outage neither ends the session nor causes a warning.
-func TestOutageIsNoAbsence(t *testing.T) {
+func TestOutageDoesNotCountTowardsPartTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, round := newWorld(t), transfer{bulk: bulk{parts: 1}, to: 1}
 		w.runRemote(t, round, "", nil)

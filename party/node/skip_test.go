@@ -104,7 +104,7 @@ func (p *propagation) position(slot schema.Slot) int {
 
 // recordFetches returns a hook that appends the round number to rounds whenever one of alice's
 // parts from a scores round is read.
-func (p *propagation) countFetches(rounds *[]int) mem.Hook {
+func (p *propagation) recordFetches(rounds *[]int) mem.Hook {
 	return func(step mem.Step) error {
 		slot, _ := schema.ParseSubject(step.Subject)
 		if step.Op == mem.Get && step.Phase == mem.Before && slot.From == "alice" && slot.Part != schema.HeadPart &&
@@ -116,7 +116,7 @@ func (p *propagation) countFetches(rounds *[]int) mem.Hook {
 }
 
 // scoreRoundsFrom returns the numbers of the scores rounds at or after round.
-func (p *propagation) scoresFrom(round int) (rounds []int) {
+func (p *propagation) scoreRoundsFrom(round int) (rounds []int) {
 	for round = max(round, p.first); round < p.final; round++ {
 		rounds = append(rounds, round)
 	}
@@ -136,10 +136,10 @@ func TestRestartSkipsEarlierScores(t *testing.T) {
 				t.Run(fmt.Sprintf("version %d round %d heads %d", version, round, written), func(t *testing.T) {
 					p.rollBack(t, p.position(bobsHead(round))+written)
 					var fetched []int
-					if scores := p.finish(t, p.member(t, 1, p.countFetches(&fetched))); !reflect.DeepEqual(scores, p.scores) {
+					if scores := p.finish(t, p.member(t, 1, p.recordFetches(&fetched))); !reflect.DeepEqual(scores, p.scores) {
 						t.Errorf("scores %v, want %v", scores, p.scores)
 					}
-					if want := p.scoresFrom(round - 1 + written); !slices.Equal(fetched, want) {
+					if want := p.scoreRoundsFrom(round - 1 + written); !slices.Equal(fetched, want) {
 						t.Errorf("read the rounds %v, want %v", fetched, want)
 					}
 					for _, r := range p.records[:p.position(bobsHead(p.final+1))+1] {
@@ -159,9 +159,9 @@ func TestRestartSkipsEarlierScores(t *testing.T) {
 func TestReadOnlySkipsNothing(t *testing.T) {
 	p := newPropagation(t, schema.ManifestVersion2)
 	var fetched []int
-	bob := p.member(t, 1, p.countFetches(&fetched))
+	bob := p.member(t, 1, p.recordFetches(&fetched))
 	bob.ReadOnly = true
-	if _, err := node.Run(t.Context(), bob); err != nil || !slices.Equal(fetched, p.scoresFrom(0)) {
+	if _, err := node.Run(t.Context(), bob); err != nil || !slices.Equal(fetched, p.scoreRoundsFrom(0)) {
 		t.Errorf("read the rounds %v: %v", fetched, err)
 	}
 }

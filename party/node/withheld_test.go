@@ -125,7 +125,7 @@ func TestAuditorNamesWhoWithholds(t *testing.T) {
 
 // TestInstancesWithDifferentRandomness runs two instances of every party concurrently, each with
 // its own random seed. All must generate the same key.
-func TestCopiesWithOtherRandomness(t *testing.T) {
+func TestInstancesWithDifferentRandomness(t *testing.T) {
 	runs := 5
 	if long.Sampled() {
 		runs = 1

@@ -91,14 +91,14 @@ func TestComputesWhileItWrites(t *testing.T) {
 			}
 		}}))
 	}
-	var under atomic.Int32
+	var inFlight atomic.Int32
 	var mu sync.Mutex
 	var order []string
 	configs[0].Log = &slowLog{configs[0].Log, func(subject string) error {
-		if under.Add(1) != 1 {
+		if inFlight.Add(1) != 1 {
 			t.Error("two appends at once")
 		}
-		defer under.Add(-1)
+		defer inFlight.Add(-1)
 		mu.Lock()
 		order = append(order, subject[strings.LastIndex(subject, ".")+1:])
 		mu.Unlock()

@@ -17,7 +17,7 @@ import (
 // randomRound is a two-round protocol for testing partytest's determinism checks (rules). In each
 // round, every member broadcasts a random value and sends one to each member. Setting sabotage
 // makes the protocol nondeterministic, which the rules must detect.
-type dice struct {
+type randomRound struct {
 	sabotage string
 	entropy  *byte    // simulates unreproducible randomness; incremented on each use
 	sends    *int     // number of calls to Send; simulates state that is lost on restart
@@ -31,7 +31,7 @@ const (
 	keepsMemory     = "ends with what it remembers"
 )
 
-func (r *dice) Plan() party.Plan {
+func (r *randomRound) Plan() party.Plan {
 	if len(r.received) == 2 {
 		return party.Ended{}.Plan()
 	}
@@ -39,7 +39,7 @@ func (r *dice) Plan() party.Plan {
 	return party.Plan{Name: fmt.Sprintf("throw %d", len(r.received)), Messages: messages}
 }
 
-func (r *dice) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+func (r *randomRound) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		*r.sends++
 		for _, to := range []int{party.Everybody, 0, 1, 2} {
@@ -61,9 +61,9 @@ func (r *dice) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-func (r *dice) Verify(party.Message, []byte) error { return nil }
+func (r *randomRound) Verify(party.Message, []byte) error { return nil }
 
-func (r *dice) Next(in party.Inbox) (party.Round, error) {
+func (r *randomRound) Next(in party.Inbox) (party.Round, error) {
 	next := *r
 	received := bytes.Join(append(in.Broadcast, in.Private...), nil)
 	if r.sabotage == keepsMemory {
@@ -88,9 +88,9 @@ func session(t *testing.T, sabotage string) partytest.Session {
 				id = ids[member]
 			}
 			return party.NewMachine(party.Session{Proto: schema.Keygen, ID: "s", Roster: roster}, id, [32]byte{},
-				&dice{sabotage: sabotage, entropy: entropy, sends: new(int)})
+				&randomRound{sabotage: sabotage, entropy: entropy, sends: new(int)})
 		},
-		Result: func(r party.Round) string { return fmt.Sprintf("%x", r.(*dice).received) },
+		Result: func(r party.Round) string { return fmt.Sprintf("%x", r.(*randomRound).received) },
 	}
 }
 
@@ -105,18 +105,20 @@ func rules() map[string]func(*partytest.Reference) error {
 		return nil
 	}
 	return map[string]func(*partytest.Reference) error{
-		"crash live":     func(ref *partytest.Reference) error { return more(ref.CrashEverywhere(1, partytest.Live, 1)) },
-		"crash recorded": func(ref *partytest.Reference) error { return more(ref.CrashEverywhere(1, partytest.Recorded, 1)) },
-		"crash again":    func(ref *partytest.Reference) error { return more(ref.CrashAgainAndAgain(1, partytest.Live)) },
-		"retry":          func(ref *partytest.Reference) error { return ref.FailAndRetry(1) },
-		"take over":      func(ref *partytest.Reference) error { return more(ref.TakeOver(1)) },
-		"twins":          func(ref *partytest.Reference) error { return seeds(10, ref.Twins) },
-		"schedule":       func(ref *partytest.Reference) error { return seeds(50, ref.Schedule) },
+		"crash live": func(ref *partytest.Reference) error { return requireRuns(ref.CrashEverywhere(1, partytest.Live, 1)) },
+		"crash recorded": func(ref *partytest.Reference) error {
+			return requireRuns(ref.CrashEverywhere(1, partytest.Recorded, 1))
+		},
+		"crash again": func(ref *partytest.Reference) error { return requireRuns(ref.CrashAgainAndAgain(1, partytest.Live)) },
+		"retry":       func(ref *partytest.Reference) error { return ref.FailAndRetry(1) },
+		"take over":   func(ref *partytest.Reference) error { return requireRuns(ref.TakeOver(1)) },
+		"twins":       func(ref *partytest.Reference) error { return seeds(10, ref.Twins) },
+		"schedule":    func(ref *partytest.Reference) error { return seeds(50, ref.Schedule) },
 	}
 }
 
 // requireRuns returns err if it is non-nil, or an error if runs is less than 20.
-func more(runs int, err error) error {
+func requireRuns(runs int, err error) error {
 	if err == nil && runs < 20 {
 		return fmt.Errorf("only %d runs", runs)
 	}
@@ -148,7 +150,7 @@ func TestRules(t *testing.T) {
 
 // TestInterruptionPoints checks that the rules interrupt a member both before and after each
 // operation.
-func TestMoments(t *testing.T) {
+func TestInterruptionPoints(t *testing.T) {
 	ref, err := session(t, "").Run()
 	if err != nil {
 		t.Fatal(err)
@@ -194,7 +196,7 @@ func TestShuffle(t *testing.T) {
 }
 
 // TestStalledSession checks that the error for a stalled session names the missing members.
-func TestStandsStill(t *testing.T) {
+func TestStalledSession(t *testing.T) {
 	s := session(t, "")
 	log := partytest.NewLog(s.Roster)
 	alice, err := s.Start(0)
@@ -275,7 +277,7 @@ func TestCheat(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, m := range machines {
-		for round, received := range m.Round().(*dice).received {
+		for round, received := range m.Round().(*randomRound).received {
 			if got := string(received[8:16]) == "deadbeef"; got != (round == 1) {
 				t.Errorf("machine %d received %q from bob in round %d", i, received[8:16], round)
 			}

@@ -47,11 +47,11 @@ func randomBanks(t *testing.T, neighbourhood bool, scores func(drawn, whole floa
 	return ledgers
 }
 
-func hidden(drawn, whole float64) string { return fmt.Sprint(drawn, ",", whole) }
+func scoreColumns(drawn, whole float64) string { return fmt.Sprint(drawn, ",", whole) }
 
-func TestAlertsAreTheTopOfTheUnreported(t *testing.T) {
+func TestAlertsAreHighestScoringUnreportedAccounts(t *testing.T) {
 	for _, neighbourhood := range []bool{false, true} {
-		ledgers := randomBanks(t, neighbourhood, hidden)
+		ledgers := randomBanks(t, neighbourhood, scoreColumns)
 		o := plain.Options{Delta: []float64{0.5, 0.5}, Periods: 1}
 		all := plain.Join(ledgers).Run(o)
 		o.AlertShare = 0.11
@@ -88,11 +88,11 @@ func TestAlertsAreTheTopOfTheUnreported(t *testing.T) {
 	}
 }
 
-func TestPrivatePartsStayInTheirBank(t *testing.T) {
+func TestPrivateScoresStayInTheirBank(t *testing.T) {
 	for _, neighbourhood := range []bool{false, true} {
-		split := randomBanks(t, neighbourhood, hidden)
-		sent := randomBanks(t, neighbourhood, func(drawn, _ float64) string { return hidden(drawn, drawn) })
-		whole := randomBanks(t, neighbourhood, func(_, whole float64) string { return hidden(whole, whole) })
+		split := randomBanks(t, neighbourhood, scoreColumns)
+		sent := randomBanks(t, neighbourhood, func(drawn, _ float64) string { return scoreColumns(drawn, drawn) })
+		whole := randomBanks(t, neighbourhood, func(_, whole float64) string { return scoreColumns(whole, whole) })
 		delta := []float64{0.5, 0.5}
 		got := plain.Propagate([]*ledger.Ledger{split[0], sent[1], sent[2]}, delta, 1)
 		joint := plain.Propagate(sent, delta, 1)

@@ -82,7 +82,7 @@ func compare(t interface{ Errorf(string, ...any) }, what string, got, want map[s
 }
 
 // TestPublishedExample checks the published example of the reference implementation of [vE24].
-func TestTheReferencesExample(t *testing.T) {
+func TestPublishedExample(t *testing.T) {
 	p := newPool("alice", "bob", "charlie")
 	home := make(map[string]string)
 	for _, a := range []struct {
@@ -247,9 +247,9 @@ func (w world) propagate(t *rapid.T, name func(int) string) []float64 {
 	return final
 }
 
-func number(i int) string { return fmt.Sprintf("n%d", i) }
+func accountName(i int) string { return fmt.Sprintf("n%d", i) }
 
-func same(t *rapid.T, what string, got, want []float64) {
+func requireSameScores(t *rapid.T, what string, got, want []float64) {
 	for i := range want {
 		if !(math.Abs(got[i]-want[i]) <= 1e-12) {
 			t.Fatalf("%s: account %d has %v, want %v", what, i, got[i], want[i])
@@ -257,11 +257,11 @@ func same(t *rapid.T, what string, got, want []float64) {
 	}
 }
 
-func TestScoresStayWithinTheInitialOnes(t *testing.T) {
+func TestScoresDoNotExceedInitialMaximum(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
 		highest := slices.Max(w.scores)
-		for i, x := range w.propagate(t, number) {
+		for i, x := range w.propagate(t, accountName) {
 			if !(x >= 0 && x <= highest+1e-12) {
 				t.Fatalf("account %d has %v, the highest initial score is %v", i, x, highest)
 			}
@@ -269,14 +269,14 @@ func TestScoresStayWithinTheInitialOnes(t *testing.T) {
 	})
 }
 
-func TestNobodyGainsFromAnotherBeingSafer(t *testing.T) {
+func TestScoresAreMonotonicInInitialScores(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
-		low := w.propagate(t, number)
+		low := w.propagate(t, accountName)
 		w.scores = slices.Clone(w.scores)
 		i := rapid.IntRange(0, len(w.scores)-1).Draw(t, "riskier")
 		w.scores[i] = rapid.Float64Range(w.scores[i], 1).Draw(t, "score")
-		for i, x := range w.propagate(t, number) {
+		for i, x := range w.propagate(t, accountName) {
 			if x < low[i]-1e-12 {
 				t.Fatalf("account %d fell from %v to %v", i, low[i], x)
 			}
@@ -287,36 +287,36 @@ func TestNobodyGainsFromAnotherBeingSafer(t *testing.T) {
 func TestSplittingATransactionChangesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
-		want := w.propagate(t, number)
+		want := w.propagate(t, accountName)
 		var split []flow
 		for _, f := range w.flows {
 			part := rapid.IntRange(1, f.amount-1).Draw(t, "part")
 			split = append(split, flow{f.from, f.to, part, f.period}, flow{f.from, f.to, f.amount - part, f.period})
 		}
 		w.flows = rapid.Permutation(split).Draw(t, "order")
-		same(t, "split", w.propagate(t, number), want)
+		requireSameScores(t, "split", w.propagate(t, accountName), want)
 	})
 }
 
 func TestNamesAndBanksDoNotMatter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
-		want := w.propagate(t, number)
-		same(t, "renamed", w.propagate(t, func(i int) string { return fmt.Sprintf("%03d", 999-i) }), want)
+		want := w.propagate(t, accountName)
+		requireSameScores(t, "renamed", w.propagate(t, func(i int) string { return fmt.Sprintf("%03d", 999-i) }), want)
 		for i := range w.home {
 			w.home[i] = rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "new bank")
 		}
-		same(t, "moved", w.propagate(t, number), want)
+		requireSameScores(t, "moved", w.propagate(t, accountName), want)
 	})
 }
 
 func TestScalingAllAmountsChangesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t)
-		want := w.propagate(t, number)
+		want := w.propagate(t, accountName)
 		for i := range w.flows {
 			w.flows[i].amount *= 1000
 		}
-		same(t, "scaled", w.propagate(t, number), want)
+		requireSameScores(t, "scaled", w.propagate(t, accountName), want)
 	})
 }

@@ -78,7 +78,7 @@ func (s *session6) readers(log *partytest.Log, alter ...alteration) (readers []*
 // randomized sealing secrets, the rest of the session is deterministic.
 func (s *session6) until(round string) *partytest.Log {
 	log := s.log(s.t)
-	forward(s.t, round, s.readers(log)...)
+	advanceTo(s.t, round, s.readers(log)...)
 	return log
 }
 
@@ -95,7 +95,7 @@ func (s *session6) copyOf(log *partytest.Log) *partytest.Log {
 // finish runs readers to completion and returns their results.
 func (s *session6) finish(readers ...*partytest.Reader) (done []*propagate.Done) {
 	s.t.Helper()
-	forward(s.t, "done", readers...)
+	advanceTo(s.t, "done", readers...)
 	for _, r := range readers {
 		done = append(done, r.Machine.Round().(*propagate.Done))
 	}
@@ -104,20 +104,20 @@ func (s *session6) finish(readers ...*partytest.Reader) (done []*propagate.Done)
 
 // randomLedgers returns ledgers with random scores and payments. Every tenth account is marked as
 // reported, alternately in risk_score and private_score. Bank i has accounts + 10·i accounts.
-func drawBanks(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.Ledger {
+func randomLedgers(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.Ledger {
 	random := rand.New(rand.NewPCG(uint64(banks), 6))
 	names, scores, rows := make([]string, banks), make([]string, banks), make([]string, banks)
 	for i := range names {
 		names[i] = fmt.Sprintf("bank%02d", i)
 		for a := range accounts + 10*i {
-			sent, whole := math.Pow(random.Float64(), 2), ""
+			sent, private := math.Pow(random.Float64(), 2), ""
 			switch a % 20 {
 			case 0:
 				sent = 1
 			case 10:
-				whole = "1"
+				private = "1"
 			}
-			scores[i] += fmt.Sprintf("a%03d,%v,%s\n", a, sent, whole)
+			scores[i] += fmt.Sprintf("a%03d,%v,%s\n", a, sent, private)
 		}
 	}
 	for range 2 * banks * accounts {
@@ -144,7 +144,7 @@ func drawBanks(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.
 }
 
 // checkAgainstPlain checks that the banks' results match the unencrypted computation.
-func (s *session6) equalsPlain(done []*propagate.Done) {
+func (s *session6) checkAgainstPlain(done []*propagate.Done) {
 	s.t.Helper()
 	share := float64(s.configs[0].Manifest.AlertShare) / schema.ShareUnit
 	options := plain.Options{Delta: []float64{0.5, 0.5}, Periods: 1, AlertShare: share}
@@ -175,14 +175,14 @@ func TestAlertsEqualPlain(t *testing.T) {
 		if long.Sampled() && test.banks > 4 {
 			continue
 		}
-		s := newSession6(t, drawBanks(t, test.banks, 45, test.neighbourhood), func(m *schema.PropagateManifest) {
+		s := newSession6(t, randomLedgers(t, test.banks, 45, test.neighbourhood), func(m *schema.PropagateManifest) {
 			m.Threshold, m.AlertShare = uint32(test.threshold), test.share
 			if !long.Enabled() && !test.neighbourhood { // the neighbourhood method needs more bits per score
 				m.KeyBits = 256
 			}
 		})
 		done := s.finish(s.readers(s.log(t))...)
-		s.equalsPlain(done)
+		s.checkAgainstPlain(done)
 		auditor := done[test.banks]
 		if auditor.Key.ID != done[0].Key.ID || auditor.Key.Key.Threshold != test.threshold || done[0].Key.Share != nil {
 			t.Errorf("%+v: the auditor has the key %+v", test, auditor.Key)
@@ -213,15 +213,15 @@ func TestAlertOfTheLargestHub(t *testing.T) {
 		m.AlertShare = schema.ShareUnit
 	})
 	done := s.finish(s.readers(s.log(t))...)
-	s.equalsPlain(done)
+	s.checkAgainstPlain(done)
 	if g := done[0].Scores[0].G; g < 1e4 {
 		t.Errorf("the hub has g = %v", g)
 	}
 }
 
-func TestWithheldAccountsAreNoAlerts(t *testing.T) {
+func TestWithheldAccountsAreNotAlerts(t *testing.T) {
 	long.NoRace(t)
-	banks := [3]books{{"a,0.9\nb,0.1\n", paid("a", "5"), ""}, {"x,0.8\n", paid("a", "5"), ""}}
+	banks := [3]books{{"a,0.9\nb,0.1\n", paymentFromBob("a", "5"), ""}, {"x,0.8\n", paymentFromBob("a", "5"), ""}}
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.MinSources = 2 })
 	done := s.finish(s.readers(s.log(t))...)[0]
 	if a, b := done.Scores[0], done.Scores[1]; a.Basis() != ledger.BasisAlone || b.Basis() != ledger.BasisJoint {
@@ -233,7 +233,7 @@ func TestWithheldAccountsAreNoAlerts(t *testing.T) {
 // data.
 func TestEveryRunHasItsOwnKey(t *testing.T) {
 	long.NoRace(t)
-	s := newSession6(t, drawBanks(t, 3, 2, false),
+	s := newSession6(t, randomLedgers(t, 3, 2, false),
 		func(m *schema.PropagateManifest) { m.AlertShare, m.KeyBits = 0, 256 })
 	first := s.finish(s.readers(s.log(t))...)
 	second := s.finish(s.readers(s.log(t))...)
@@ -248,7 +248,7 @@ func TestEveryRunHasItsOwnKey(t *testing.T) {
 }
 
 func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
-	banks := [3]books{{"a,0.9\n", paid("a", "5"), ""}, {"x,0.8\n", paid("a", "6"), ""}}
+	banks := [3]books{{"a,0.9\n", paymentFromBob("a", "5"), ""}, {"x,0.8\n", paymentFromBob("a", "6"), ""}}
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.FailOnMismatch = true })
 	readers := s.readers(s.log(t))
 	errs := runErrors(readers...)
@@ -265,7 +265,7 @@ func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
 // every fifth round, or up to once per round if slow tests are enabled.
 func TestKillsAndTwinsWithAlerts(t *testing.T) {
 	long.Gate(t)
-	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	s := newSession6(t, randomLedgers(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := s.log(t)
 	readers := append(s.readers(log), s.reader(log, 0, nil))
 	var sealed *partytest.Log
@@ -292,7 +292,7 @@ func TestKillsAndTwinsWithAlerts(t *testing.T) {
 		}
 	}
 	done := s.finish(readers...)
-	s.equalsPlain(done)
+	s.checkAgainstPlain(done)
 	if !slices.Equal(done[0].Scores, done[4].Scores) {
 		t.Error("the twins differ")
 	}
@@ -309,19 +309,19 @@ func TestKillsAndTwinsWithAlerts(t *testing.T) {
 // gets a score.
 func TestMajorityOpensAlerts(t *testing.T) {
 	long.Test(t)
-	s := newSession6(t, drawBanks(t, 5, 12, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	s := newSession6(t, randomLedgers(t, 5, 12, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := s.until("flags.3")
 	present := s.readers(s.copyOf(log))[1:]
 	if err := errors.Join(runErrors(present...)...); err != nil || present[0].Machine.Name() != "flags.3" {
 		t.Errorf("without a bank the others have come to %s: %v", present[0].Machine.Name(), err)
 	}
 	all := s.readers(log)[:5]
-	forward(t, "release", all...)
+	advanceTo(t, "release", all...)
 	done := s.finish(all[2:]...)
 	if want := []string{"bank00", "bank01"}; !slices.Equal(done[0].Report.Excluded, want) {
 		t.Errorf("without %v", done[0].Report.Excluded)
 	}
-	s.equalsPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
+	s.checkAgainstPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
 }
 
 // The top account takes one of three alerts, and seven accounts tie for the other two.
@@ -341,13 +341,13 @@ func TestTiedAlertsAreCounted(t *testing.T) {
 	}
 }
 
-func TestWorkersKeepTheAlerts(t *testing.T) {
+func TestWorkersDoNotChangeAlerts(t *testing.T) {
 	long.Gate(t)
-	s := newSession6(t, drawBanks(t, 3, 12, true), nil)
+	s := newSession6(t, randomLedgers(t, 3, 12, true), nil)
 	alone := s.until("scores.0.0")
 	helped := s.copyOf(alone)
 	s.finish(s.readers(alone)...)
-	s.configs = withWorkers(s.configs, &nearby{})
+	s.configs = withWorkers(s.configs, &localWorkers{})
 	s.finish(s.readers(helped)...)
 	if !alone.Equal(helped) {
 		t.Error("workers change the log")

@@ -39,7 +39,7 @@ func runErrors(readers ...*partytest.Reader) []error {
 
 // TestLateCheatIsIgnored has charlie send an invalid message after alice and bob have voted to
 // exclude him. The message must be ignored, even when alice restarts.
-func TestLateCheatDoesNotCount(t *testing.T) {
+func TestLateCheatIsIgnored(t *testing.T) {
 	for _, what := range []string{"shifted", "no part on the log"} {
 		names := []string{"alice", "bob", "charlie"}
 		c := newConsortium(t, names, 512)
@@ -86,7 +86,7 @@ func TestPlantedParts(t *testing.T) {
 	for i, config := range configs {
 		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
 	}
-	forward(t, "scores.0.0", readers...)
+	advanceTo(t, "scores.0.0", readers...)
 	number := readers[0].Machine.Number()
 	// Recompute the transcript hash as of the start of this round.
 	transcript := schema.InitialTranscript(schema.Propagate, "run", c.roster)
@@ -184,7 +184,7 @@ func randomnessOf(t *testing.T, c *consortium, log *partytest.Log, configs []pro
 
 // TestRandomnessIsNotReused checks that no two ciphertexts share their randomness, either within a
 // session or across sessions with the same ID but different data.
-func TestNoRandomnessTwice(t *testing.T) {
+func TestRandomnessIsNotReused(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	sets := []map[string]string{}

@@ -53,13 +53,13 @@ func manyTags(t *testing.T) []*ledger.Ledger {
 	return readBooks(t, protocol5().Compacted(), all)
 }
 
-func roomForTags(m *schema.PropagateManifest) {
+func allowManyTags(m *schema.PropagateManifest) {
 	m.MaxEdges, m.MaxAccounts, m.LimitUnmatched = 1<<15, 200, false
 }
 
 func TestTagsInSeveralParts(t *testing.T) {
 	ledgers := manyTags(t)
-	r := try(t, ledgers, roomForTags, nil)
+	r := runTrial(t, ledgers, allowManyTags, nil)
 	for bank, want := range plain.Propagate(ledgers, []float64{0.5}, 1)[:2] {
 		done := r.done(t, bank)
 		got := done.Report.Matching
@@ -82,7 +82,7 @@ func TestTagsInSeveralParts(t *testing.T) {
 // although each part is sorted.
 func TestTagRepeatedAcrossParts(t *testing.T) {
 	var last []byte
-	r := try(t, manyTags(t), roomForTags, func(round string, chunk party.Chunk) party.Chunk {
+	r := runTrial(t, manyTags(t), allowManyTags, func(round string, chunk party.Chunk) party.Chunk {
 		if round == "agree" && chunk.To == 0 {
 			chunk.Data = slices.Concat(last, chunk.Data)
 			last = bytes.Clone(chunk.Data[len(chunk.Data)-32:])
@@ -96,17 +96,17 @@ func TestTagRepeatedAcrossParts(t *testing.T) {
 
 // When payments have equal amounts, only some of their weights can be rounded up. The choice must
 // not depend on the tags, which change with each session.
-func TestSessionsRoundAlike(t *testing.T) {
+func TestRoundingIsSameAcrossSessions(t *testing.T) {
 	var scores, payments strings.Builder
 	for i := range 7 {
 		fmt.Fprintf(&scores, "a%d,0.%d\n", i, i+1)
-		payments.WriteString(pays(fmt.Sprint("a", i), 100, ""))
+		payments.WriteString(paymentToBob(fmt.Sprint("a", i), 100, ""))
 	}
 	ledgers := readBooks(t, protocol5(), [3]books{{accounts: scores.String(), transactions: payments.String()},
 		{accounts: "x,0\n", transactions: payments.String()}, {accounts: "c,0\n"}})
 	var results []float64
 	for session := range 4 {
-		r := try(t, ledgers, func(m *schema.PropagateManifest) { m.Session = fmt.Sprint("run-", session) }, nil)
+		r := runTrial(t, ledgers, func(m *schema.PropagateManifest) { m.Session = fmt.Sprint("run-", session) }, nil)
 		results = append(results, r.done(t, 1).Scores[0].Final)
 	}
 	if slices.Min(results) != slices.Max(results) {

@@ -23,17 +23,17 @@ func BenchmarkMethods(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	c := newConsortium(b, three(), 2048)
+	c := newConsortium(b, threeBanks(), 2048)
 	run := func(rules ledger.Rules, noise, share uint32) (seconds, bytes float64) {
 		var ledgers []*ledger.Ledger
 		for _, f := range folders {
-			l, err := ledger.Read(rules, f.Bank, three(), ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
+			l, err := ledger.Read(rules, f.Bank, threeBanks(), ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
 			if err != nil {
 				b.Fatal(err)
 			}
 			ledgers = append(ledgers, l)
 		}
-		configs := c.changed(ledgers, func(m *schema.PropagateManifest) {
+		configs := c.configsWith(ledgers, func(m *schema.PropagateManifest) {
 			if m.Noise, m.OpenShare = noise, share; !m.Neighbourhood {
 				m.WeightBits, m.Delta = 32, slices.Repeat([]uint64{fixed.Delta(0.8, 32)}, 3)
 			}

@@ -51,7 +51,7 @@ func (c *consortium) reference(t *testing.T, configs []propagate.Config) *partyt
 // checkCrashes calls ref.AllCrashes if slow tests are enabled. Otherwise it runs the same checks
 // with only every 11th crash point. The odd stride alternates between crashing before and after an
 // operation.
-func crashes(ref *partytest.Reference, member int) (runs, starts int, err error) {
+func checkCrashes(ref *partytest.Reference, member int) (runs, starts int, err error) {
 	if long.Enabled() {
 		return ref.AllCrashes(member)
 	}
@@ -64,7 +64,7 @@ func crashes(ref *partytest.Reference, member int) (runs, starts int, err error)
 // a new session, and restarts it.
 func TestCrashEverywhere(t *testing.T) {
 	long.NoRace(t)
-	runs, starts, err := crashes(runRing(t), 1)
+	runs, starts, err := checkCrashes(runRing(t), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -87,7 +87,7 @@ func TestNobodyElseGetsFinalCiphertexts(t *testing.T) {
 // TestCopiedResiduesDoNotDecrypt has bob try to decrypt alice's scores by publishing her final
 // residue, multiplied by a random N-th power, as his own. He obtains its N-th root, but decryption
 // fails: he does not have her ciphertext, and his own does not match the root.
-func TestCopyOfAnothersScores(t *testing.T) {
+func TestCopiedResiduesDoNotDecrypt(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(circle(t, names), 1, 0.5)

@@ -18,7 +18,7 @@ import (
 // must still use the original limits.
 func TestAlertsKeepTheirHubLimits(t *testing.T) {
 	long.NoRace(t)
-	ledgers := drawBanks(t, 3, 20, true)
+	ledgers := randomLedgers(t, 3, 20, true)
 	for i, l := range ledgers {
 		l.Rules.HubLimit = uint32(i)
 	}
@@ -28,13 +28,13 @@ func TestAlertsKeepTheirHubLimits(t *testing.T) {
 		s.configs[i].Ledger = new(*l)
 		s.configs[i].Ledger.Rules.HubLimit = uint32(i+1) % 3
 	}
-	s.equalsPlain(s.finish(s.readers(log)...))
+	s.checkAgainstPlain(s.finish(s.readers(log)...))
 }
 
 // A second copy of a party, with a different hub limit, writes its part before seeing the first
 // copy's. It must resolve the conflict by adopting the existing part.
 func TestTwinAdoptsTheHubLimit(t *testing.T) {
-	s := newSession6(t, drawBanks(t, 3, 5, true), nil)
+	s := newSession6(t, randomLedgers(t, 3, 5, true), nil)
 	ownPart := func(m *party.Machine) party.Effect {
 		for effect := range m.Ready() {
 			if effect.Op == party.Append && effect.Slot.To == effect.Slot.From {
@@ -58,7 +58,7 @@ func TestTwinAdoptsTheHubLimit(t *testing.T) {
 func TestHubLimitStaysInTheBank(t *testing.T) {
 	long.NoRace(t)
 	for _, share := range []uint32{0, 250_000} {
-		ledgers := drawBanks(t, 3, 20, true)
+		ledgers := randomLedgers(t, 3, 20, true)
 		c := newConsortium(t, []string{"bank00", "bank01", "bank02"}, 512)
 		run := func(limit uint32) (*partytest.Log, [][]ledger.Score) {
 			ledgers[0] = new(*ledgers[0])

@@ -15,13 +15,13 @@ import (
 // Tampering with it must not change any score, and replaying the session as bob must detect a wrong
 // length.
 func TestFirstOwnMessage(t *testing.T) {
-	pay := pays("a", 100, "") + "y,bob,b,alice,1,0,\n"
+	pay := paymentToBob("a", 100, "") + "y,bob,b,alice,1,0,\n"
 	ledgers := readBooks(t, protocol5(), [3]books{{"a,0.5\nb,0\n", pay, ""}, {"x,0.25\ny,1\n", pay, ""}})
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	configs := c.configs(ledgers, 1, 0.5)
 	for name, lie := range map[string]struct {
-		change func(own []byte) []byte
-		found  bool
+		change   func(own []byte) []byte
+		detected bool
 	}{
 		"none":         {slices.Clone[[]byte], false},
 		"other scores": {func(own []byte) []byte { return bytes.Repeat([]byte{0xff}, len(own)) }, false},
@@ -45,7 +45,7 @@ func TestFirstOwnMessage(t *testing.T) {
 		if b, x := r.done(t, 0).Scores[1].Final, r.done(t, 1).Scores[0].Final; b != 0.5 || x != 0.375 {
 			t.Errorf("%s: b has %v and x has %v", name, b, x)
 		}
-		if !lie.found {
+		if !lie.detected {
 			continue
 		}
 		replay := c.machine(t, 1, configs[1])

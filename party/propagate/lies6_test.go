@@ -24,7 +24,7 @@ import (
 
 // tamper returns an alteration that applies change to a copy of each chunk for the given round and
 // recipient.
-func lie(round string, to int, change func([]byte) []byte) alteration {
+func tamper(round string, to int, change func([]byte) []byte) alteration {
 	return func(name string, chunk party.Chunk) party.Chunk {
 		if name == round && chunk.To == to {
 			chunk.Data = change(slices.Clone(chunk.Data))
@@ -50,8 +50,8 @@ func flipped(data []byte) []byte {
 // reach the expected verdict, and no honest reader may blame an honest bank.
 func TestLiesInProtocol6(t *testing.T) {
 	long.NoRace(t)
-	const all, liar = party.Everybody, "bank01"
-	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	const all, malicious = party.Everybody, "bank01"
+	s := newSession6(t, randomLedgers(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	empty, beforeMask := s.log(t), s.until("mask")
 	for _, test := range []struct {
 		log     *partytest.Log
@@ -80,7 +80,7 @@ func TestLiesInProtocol6(t *testing.T) {
 		{beforeMask, "release", all, flipped, party.VerdictUnfit, 0},
 		{beforeMask, "release", all, twice, party.VerdictDone, 0}, // the others finish without the sender
 	} {
-		readers := s.readers(s.copyOf(test.log), nil, lie(test.round, test.to, test.change))
+		readers := s.readers(s.copyOf(test.log), nil, tamper(test.round, test.to, test.change))
 		errs := runErrors(readers...)
 		errs[1] = nil
 		err := errs[test.reader]
@@ -89,7 +89,7 @@ func TestLiesInProtocol6(t *testing.T) {
 			t.Errorf("%s to %d: %s: %v", test.round, test.to, readers[test.reader].Machine.Name(), err)
 		}
 		for _, err := range slices.Concat(errs, readers[3].Machine.Left()) {
-			if culprit := party.Culprit(err); culprit != "" && culprit != liar {
+			if culprit := party.Culprit(err); culprit != "" && culprit != malicious {
 				t.Errorf("%s to %d: %v", test.round, test.to, err)
 			}
 		}
@@ -101,10 +101,10 @@ func TestLiesInProtocol6(t *testing.T) {
 // bit of every slot revealed.
 func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
 	long.NoRace(t)
-	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	s := newSession6(t, randomLedgers(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := s.until("add.27")
-	readers := s.readers(log, nil, lie("add.27", 2, twice))
-	forward(t, "add.27", readers...)
+	readers := s.readers(log, nil, tamper("add.27", 2, twice))
+	advanceTo(t, "add.27", readers...)
 	runErrors(readers[0], readers[2])
 	sendHead(t, log, readers[1], readers[1].Machine.Number())
 	abort, _ := readers[2].Machine.AbortFor(runErrors(readers[2])[0])
@@ -120,7 +120,7 @@ func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
 // An attacker who breaks X25519 obtains a party's protocol 5 keys. In protocol 6, these must
 // decrypt only the parts that carry ML-KEM ciphertexts.
 func TestSealsAreHybrid(t *testing.T) {
-	s := newSession6(t, drawBanks(t, 3, 8, false), nil)
+	s := newSession6(t, randomLedgers(t, 3, 8, false), nil)
 	log := s.until("accept")
 	session := party.Session{Proto: schema.Propagate, ID: "run", Roster: s.roster}
 	classical, err := party.NewSessionKeys(s.ids[0], session, s.configs[0].Input())
@@ -153,7 +153,7 @@ func TestSealsAreHybrid(t *testing.T) {
 
 // untilScores runs the session up to the first scores round, and returns the log and the generated
 // key.
-func (s *session6) keyed() (*partytest.Log, *paillier.Key) {
+func (s *session6) untilScores() (*partytest.Log, *paillier.Key) {
 	log := s.until("scores.0.0")
 	return log, s.finish(s.readers(s.copyOf(log))...)[0].Key.Key
 }
@@ -170,8 +170,8 @@ func mustDecode(t *testing.T, ring *modular.Ring, data []byte) *modular.Vector {
 // so an attacker can trace a ciphertext marked with -1.
 func TestJacobiSymbolsAreRandom(t *testing.T) {
 	long.Test(t)
-	s := newSession6(t, drawBanks(t, 3, 120, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
-	log, key := s.keyed()
+	s := newSession6(t, randomLedgers(t, 3, 120, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	log, key := s.untilScores()
 	symbols := make(map[string]map[int]int)
 	s.finish(s.readers(log, func(round string, chunk party.Chunk) party.Chunk {
 		ring := key.Ring()
@@ -200,14 +200,14 @@ func TestJacobiSymbolsAreRandom(t *testing.T) {
 // revealing the error to the others.
 func TestRangeErrorStaysLocal(t *testing.T) {
 	long.Test(t)
-	banks := [3]books{{"a,0.7\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}}
+	banks := [3]books{{"a,0.7\n", paymentFromBob("a", "5"), ""}, {"x,0\n", paymentFromBob("a", "5"), ""}}
 	for _, share := range []uint32{0, 100_000} {
 		s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
 			m.AlertShare, m.KeyBits = share, 256
 		})
-		log, key := s.keyed()
+		log, key := s.untilScores()
 		seven := key.Embed([]*big.Int{big.NewInt(7 << 24)}).Append(nil)
-		done := s.finish(s.readers(log, nil, lie("scores.0.0", 0, func([]byte) []byte { return seven }))...)
+		done := s.finish(s.readers(log, nil, tamper("scores.0.0", 0, func([]byte) []byte { return seven }))...)
 		if _, refused := errors.AsType[*party.Refusal](done[0].Err); !refused || done[0].Scores != nil {
 			t.Errorf("share %d: alice has %v, %v", share, done[0].Scores, done[0].Err)
 		}
@@ -219,10 +219,10 @@ func TestRangeErrorStaysLocal(t *testing.T) {
 
 // packingSession returns a session with an alert_share of 2 %, its log up to the first scores
 // round, its key, and the number of slots per ciphertext.
-func beforePacking(t *testing.T, banks [3]books) (*session6, *partytest.Log, *paillier.Key, int) {
+func packingSession(t *testing.T, banks [3]books) (*session6, *partytest.Log, *paillier.Key, int) {
 	t.Helper()
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
-	log, key := s.keyed()
+	log, key := s.untilScores()
 	per, err := propagate.PerCiphertext(s.configs[0].Manifest, 512)
 	if err != nil {
 		t.Fatal(err)
@@ -232,19 +232,19 @@ func beforePacking(t *testing.T, banks [3]books) (*session6, *partytest.Log, *pa
 
 // This test repeats the attack of TestOneOpeningRevealsManyScores against protocol 6. Bob announces
 // one account per score received from alice, and packs her scores instead of his own.
-func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
+func TestRepackedScoresLeakWithinBudget(t *testing.T) {
 	long.Test(t)
 	const count, budget, slotBits = 100, 2, 24 + 2*28 + 2
 	var banks [3]books
 	for i := range count {
 		banks[0].accounts += fmt.Sprintf("a%03d,%v\n", i, float64(i)/count)
-		banks[0].transactions += pays(fmt.Sprintf("a%03d", i), 1, "")
+		banks[0].transactions += paymentToBob(fmt.Sprintf("a%03d", i), 1, "")
 		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
 	}
 	banks[1] = books{banks[1].accounts[len("z000,0\n"):] + "x,0\n", banks[0].transactions, ""}
-	s, log, key, per := beforePacking(t, banks)
+	s, log, key, per := packingSession(t, banks)
 	var packed *modular.Vector
-	fromAlice := lie("scores.0.0", 1, func(data []byte) []byte { // captures bob's input without changing it
+	fromAlice := tamper("scores.0.0", 1, func(data []byte) []byte { // captures bob's input without changing it
 		packed = mustDecode(t, key.Ring(), data).Exp(big.NewInt(1<<56)).Horner(per, slotBits)
 		return data
 	})
@@ -288,7 +288,7 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 
 // Bob packs each score from alice into ten slots, shifting it one bit further each time. The first
 // round of flags then reveals, bit by bit, five times as many scores as his budget allows.
-func TestWhatIsLeftOfReadingFlags(t *testing.T) {
+func TestFlagsLeakScoresBeyondBudget(t *testing.T) {
 	long.Test(t)
 	const count, bits, slotBits = 20, 10, 24 + 2*28 + 2
 	var banks [3]books
@@ -296,13 +296,13 @@ func TestWhatIsLeftOfReadingFlags(t *testing.T) {
 	for i := range count {
 		want = append(want, (i*389+17)%1000)
 		banks[0].accounts += fmt.Sprintf("a%03d,%v\n", i, math.Ldexp(float64(want[i]), -bits))
-		banks[0].transactions += pays(fmt.Sprintf("a%03d", i), 1, "")
+		banks[0].transactions += paymentToBob(fmt.Sprintf("a%03d", i), 1, "")
 	}
 	banks[1] = books{"x,0\n", banks[0].transactions, ""}
 	for i := range count*bits - 1 {
 		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
 	}
-	s, log, key, per := beforePacking(t, banks)
+	s, log, key, per := packingSession(t, banks)
 	var packed *modular.Vector
 	shares := make([][]byte, 3)
 	fromAlice := func(round string, chunk party.Chunk) party.Chunk { // captures bob's input without changing it
@@ -355,19 +355,19 @@ func TestFalseMaskSpoilsAlerts(t *testing.T) {
 		banks[0].accounts += fmt.Sprintf("a%02d,0\n", i)
 	}
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
-	log, key := s.keyed()
+	log, key := s.untilScores()
 	var residues *modular.Vector
-	record := lie("mask", party.Everybody, func(data []byte) []byte {
+	record := tamper("mask", party.Everybody, func(data []byte) []byte {
 		residues = mustDecode(t, key.ResidueRing(), data)
 		return data
 	})
 	s.finish(s.readers(s.copyOf(log), nil, record)...)
-	shift := lie("mask", 0, func(data []byte) []byte { // M·(1 + m·N) has the quotient ⌊M/N⌋ + m·(M mod N)
-		rests := mustDecode(t, key.ResidueRing(), data).Ints()
+	shift := tamper("mask", 0, func(data []byte) []byte { // M·(1 + m·N) has the quotient ⌊M/N⌋ + m·(M mod N)
+		quotients := mustDecode(t, key.ResidueRing(), data).Ints()
 		for i, residue := range residues.Ints() {
-			rests[i].Add(rests[i], residue.Lsh(residue, 24+2*28-1))
+			quotients[i].Add(quotients[i], residue.Lsh(residue, 24+2*28-1))
 		}
-		return key.ResidueRing().Vector(rests).Append(nil)
+		return key.ResidueRing().Vector(quotients).Append(nil)
 	})
 	done := s.finish(s.readers(log, nil, shift)...)[0]
 	harmless := slices.ContainsFunc(done.Scores, func(s ledger.Score) bool { return s.Initial == 0 && s.Final > 0.49 })
@@ -410,19 +410,19 @@ func TestReleasedValuesMustFitTheirFlags(t *testing.T) {
 // even a private report.
 func TestMarkedScoreShowsAReport(t *testing.T) {
 	long.Test(t)
-	for whole, want := range map[string]bool{"0.1": true, "1": false} {
-		rows := "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n" + paid("a", "5000")
-		ledgers := readBooks(t, neighbourhood(0), [3]books{1: {"x,1\n", paid("a", "5000"), ""}})
+	for private, want := range map[string]bool{"0.1": true, "1": false} {
+		rows := "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n" + paymentFromBob("a", "5000")
+		ledgers := readBooks(t, neighbourhood(0), [3]books{1: {"x,1\n", paymentFromBob("a", "5000"), ""}})
 		var err error
-		ledgers[0], err = ledger.Read(neighbourhood(0), "alice", three(),
-			ledger.File{Data: []byte("id,risk_score,private_score\nb,0.5,\na,0.1," + whole + "\n")},
+		ledgers[0], err = ledger.Read(neighbourhood(0), "alice", threeBanks(),
+			ledger.File{Data: []byte("id,risk_score,private_score\nb,0.5,\na,0.1," + private + "\n")},
 			ledger.File{Data: []byte(rows)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		s := newSession6(t, ledgers, func(m *schema.PropagateManifest) { m.KeyBits = 256 })
-		log, key := s.keyed()
-		mark := lie("scores.0.1", 0, func([]byte) []byte {
+		log, key := s.untilScores()
+		mark := tamper("scores.0.1", 0, func([]byte) []byte {
 			return key.Embed([]*big.Int{new(big.Int).Lsh(big.NewInt(1), 44+40)}).Append(nil)
 		})
 		candidates := make(map[string]int) // message size per round, which publicly reflects the number of candidates
@@ -431,7 +431,7 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 			return chunk
 		})...)
 		if ended := candidates["flags.22"] < candidates["flags.1"]; ended != want { // flags.22 tests the threshold 1
-			t.Errorf("private score %s: alice's descent has ended above 1: %t", whole, ended)
+			t.Errorf("private score %s: alice's descent has ended above 1: %t", private, ended)
 		}
 	}
 }
@@ -447,7 +447,7 @@ func TestPositionsAreShuffled(t *testing.T) {
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	shares := make([][]byte, 3)
 	record := func(member int) alteration {
-		return lie("flags.3", party.Everybody, func(data []byte) []byte { // flags.3 tests the threshold 0.875
+		return tamper("flags.3", party.Everybody, func(data []byte) []byte { // flags.3 tests the threshold 0.875
 			shares[member] = data
 			return data
 		})

@@ -72,7 +72,7 @@ func TestJacobiSymbolShowsInternalPayments(t *testing.T) {
 		banks[1].transactions += rows
 		internal += fmt.Sprintf("a%02d,alice,b%02[1]d,alice,%d,0,\n", i, 50+3*i)
 	}
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	key := c.keys[0].Key
 	unit := int64(2)
 	for big.Jacobi(big.NewInt(unit), key.N) != -1 {
@@ -88,7 +88,7 @@ func TestJacobiSymbolShowsInternalPayments(t *testing.T) {
 		if test.internal {
 			data[0].transactions += internal
 		}
-		configs := c.changed(readBooks(t, protocol5(), data), func(m *schema.PropagateManifest) {
+		configs := c.configsWith(readBooks(t, protocol5(), data), func(m *schema.PropagateManifest) {
 			m.Noise, m.FullRandomizer = 50_000, test.full
 		}, 0.8, 0.8, 0.8)
 		marked := 0
@@ -120,7 +120,7 @@ func TestJacobiSymbolShowsInternalPayments(t *testing.T) {
 // result out of range only if that score exceeds 0.7, so her abort leaks one bit. The other banks
 // still finish.
 func TestRangeErrorShowsOneBit(t *testing.T) {
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	value := c.keys[0].Key.Embed([]*big.Int{big.NewInt(33 << 32 / 10)}) // (score + 3.3)/2 > 2 if score > 0.7
 	fromBob := func(round string, chunk party.Chunk) party.Chunk {
 		if round == "scores.0.0" && chunk.To == 0 {
@@ -129,8 +129,8 @@ func TestRangeErrorShowsOneBit(t *testing.T) {
 		return chunk
 	}
 	for score, want := range map[string]bool{"0.69": false, "0.71": true} {
-		banks := [3]books{{"a," + score + "\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}}
-		configs := c.changed(readBooks(t, protocol5(), banks), noise(50_000), 0.5) // valid results range from -1 to 2
+		banks := [3]books{{"a," + score + "\n", paymentFromBob("a", "5"), ""}, {"x,0\n", paymentFromBob("a", "5"), ""}}
+		configs := c.configsWith(readBooks(t, protocol5(), banks), noise(50_000), 0.5) // valid results range from -1 to 2
 		machines, errs := c.alteredRun(t, configs, [3]alteration{1: fromBob})
 		if _, aborts := machines[0].AbortFor(errs[0]); aborts != want {
 			t.Errorf("score %s: alice aborts: %t, after %v", score, aborts, errs[0])
@@ -153,7 +153,7 @@ func (c *consortium) stalledRun(t *testing.T, configs []propagate.Config) (sent 
 	}))
 	bob := partytest.NewReader(log, c.machine(t, 1, configs[1]))
 	charlie := partytest.NewReader(log, c.machine(t, 2, configs[2]))
-	forward(t, "scores.0.0", alice, bob, charlie)
+	advanceTo(t, "scores.0.0", alice, bob, charlie)
 	run(t, alice, charlie)
 	return sent
 }
@@ -167,14 +167,14 @@ func TestLaterSessionOpensEarlierScores(t *testing.T) {
 	var banks, later [3]books
 	for i := range accounts {
 		banks[0].accounts += fmt.Sprintf("a%02d,%v\n", i, score)
-		banks[0].transactions += pays(fmt.Sprintf("a%02d", i), 5, "")
+		banks[0].transactions += paymentToBob(fmt.Sprintf("a%02d", i), 5, "")
 		later[1].accounts += fmt.Sprintf("z%02d,0\n", i)
 	}
 	banks[1] = books{"x,0\n", banks[0].transactions, ""}
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	key := c.keys[0].Key
 	session := func(id string, data [3]books) []propagate.Config {
-		return c.changed(readBooks(t, protocol5(), data), func(m *schema.PropagateManifest) {
+		return c.configsWith(readBooks(t, protocol5(), data), func(m *schema.PropagateManifest) {
 			m.Session, m.Noise = id, 50_000
 		}, 0.5)
 	}

@@ -18,7 +18,7 @@ import (
 // longMessages returns a protocol 4 session in which each of alice's score messages spans two
 // parts. Most scores go to both bob and charlie, at different offsets.
 func longMessages(t *testing.T) (*consortium, []propagate.Config) {
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	accounts := schema.PerPart(c.keys[0].Key.Ring().Width()) + 100
 	var scores, own, toBob, toCharlie strings.Builder
 	for i := range accounts {
@@ -38,7 +38,7 @@ func longMessages(t *testing.T) (*consortium, []propagate.Config) {
 		"alice":   {scores.String(), own.String() + toBob.String() + toCharlie.String() + back},
 		"bob":     {"x,0.25\ny,1\n", toBob.String() + back},
 		"charlie": {"p,0.125\n", toCharlie.String()},
-	}, three()), 1, 0.5, 0.25)
+	}, threeBanks()), 1, 0.5, 0.25)
 	for i := range configs {
 		configs[i].Manifest.MaxAccounts = uint32(accounts)
 	}

@@ -24,7 +24,7 @@ func TestEditedAmounts(t *testing.T) {
 	const huge = 1_000_000_000
 	rows := func(amounts ...int) (text string) {
 		for i, amount := range amounts {
-			text += pays(string(rune('a'+i)), amount, "")
+			text += paymentToBob(string(rune('a'+i)), amount, "")
 		}
 		return text
 	}
@@ -39,12 +39,12 @@ func TestEditedAmounts(t *testing.T) {
 		"payers made up":              {rows(9), "", rows(9, 1, 1), false, 0},
 		"payers from the margin":      {rows(900), rows(9, 9, 9), rows(900, 1, 1), false, 0},
 		"inflated beside three more":  {rows(9, 9, 9, 9), "", rows(huge, 9, 9, 9), true, 1},
-		"the same through the margin": {pays("b", 9, "") + pays("c", 9, "") + pays("d", 9, ""), rows(9), rows(huge, 9, 9, 9), true, 0},
+		"the same through the margin": {paymentToBob("b", 9, "") + paymentToBob("c", 9, "") + paymentToBob("d", 9, ""), rows(9), rows(huge, 9, 9, 9), true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ledgers := readBooks(t, protocol5(), [3]books{{"a,0.7\nb,0.1\nc,0.2\nd,0.3\n", c.alice, c.margin},
 				{"x,0\ny,0\n", c.bob + "x,bob,y,bob,1,0,\n", ""}})
-			r := try(t, ledgers, func(m *schema.PropagateManifest) {
+			r := runTrial(t, ledgers, func(m *schema.PropagateManifest) {
 				m.MinSources, m.Delta = 3, []uint64{m.Delta[0], m.Delta[0]}
 			}, nil)
 			for i, weight := range []float64{0.75, 0.25} { // weight of a's score in x, and in x's payee y
@@ -78,8 +78,8 @@ func TestLyingTags(t *testing.T) {
 		"a made-up margin": {
 			func(tags []byte) []byte { return slices.Concat(margin[:], margin[:], tags) }, 1, party.VerdictDone},
 	} {
-		ledgers := readBooks(t, protocol5(), [3]books{{"a,1\nb,1\n", pays("a", 5, ""), ""}, {"x,0\n", pays("a", 5, ""), ""}})
-		r := try(t, ledgers, limit(0), func(round string, chunk party.Chunk) party.Chunk {
+		ledgers := readBooks(t, protocol5(), [3]books{{"a,1\nb,1\n", paymentToBob("a", 5, ""), ""}, {"x,0\n", paymentToBob("a", 5, ""), ""}})
+		r := runTrial(t, ledgers, limitUnmatched(0), func(round string, chunk party.Chunk) party.Chunk {
 			if round == "agree" && chunk.To == 0 {
 				chunk.Data = c.lie(chunk.Data)
 			}
@@ -94,7 +94,7 @@ func TestLyingTags(t *testing.T) {
 
 // In the accept round, bob sends something other than the required empty protocol 5 head.
 func TestLyingInAccept(t *testing.T) {
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	configs := c.configs(readBooks(t, protocol5(), [3]books{}), 1, 0.5)
 	for name, lie := range map[string]struct {
 		head schema.Head
@@ -110,7 +110,7 @@ func TestLyingInAccept(t *testing.T) {
 		for i, config := range configs {
 			readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
 		}
-		forward(t, "accept", readers...)
+		advanceTo(t, "accept", readers...)
 		alice := readers[0].Machine
 		slot := schema.Slot{Session: "run", Proto: schema.Propagate, To: schema.All, From: "bob", Part: schema.HeadPart}
 		slot.Round, lie.head.Transcript = alice.Position()
@@ -129,10 +129,10 @@ func TestOneOpeningRevealsManyScores(t *testing.T) {
 	want := make(map[uint64]bool)
 	for i := range count {
 		score := float64(i+1) / count
-		accounts, rows = accounts+fmt.Sprintf("a%d,%v\n", i, score), rows+pays(fmt.Sprint("a", i), 1, "")
+		accounts, rows = accounts+fmt.Sprintf("a%d,%v\n", i, score), rows+paymentToBob(fmt.Sprint("a", i), 1, "")
 		want[fixed.Score(score, 32).Uint64()] = true
 	}
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	configs := c.configs(readBooks(t, protocol5(), [3]books{{accounts, rows, ""}, {"x,0\n", rows, ""}}), 1, 0.5)
 	key := configs[1].Key
 	decode := func(ring *modular.Ring, data []byte) *modular.Vector {

@@ -18,7 +18,7 @@ import (
 	"riskprop/schema"
 )
 
-func three() []string { return []string{"alice", "bob", "charlie"} }
+func threeBanks() []string { return []string{"alice", "bob", "charlie"} }
 
 // books holds the CSV rows of a bank's input files. Payment rows end with the amount, period and
 // kind.
@@ -38,7 +38,7 @@ func readBooks(t tb, rules ledger.Rules, banks [3]books) []*ledger.Ledger {
 			Accounts:     ledger.File{Data: []byte("id,risk_score\n" + b.accounts)},
 			Transactions: ledger.File{Data: []byte(header + b.transactions)},
 			Margin:       ledger.File{Data: []byte(header + b.margin)},
-		}.Read(rules, three()[i], three())
+		}.Read(rules, threeBanks()[i], threeBanks())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +48,7 @@ func readBooks(t tb, rules ledger.Rules, banks [3]books) []*ledger.Ledger {
 }
 
 // paymentToBob returns a CSV row in which alice's account payer pays bob's account x.
-func pays(payer string, amount int, kind string) string {
+func paymentToBob(payer string, amount int, kind string) string {
 	return fmt.Sprintf("%s,alice,x,bob,%d,0,%s\n", payer, amount, kind)
 }
 
@@ -61,9 +61,9 @@ type trial struct {
 
 // runTrial runs a three-bank session. If non-nil, change modifies the manifest and lie modifies
 // bob's messages.
-func try(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest), lie alteration) *trial {
+func runTrial(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest), lie alteration) *trial {
 	t.Helper()
-	c, r := newConsortium(t, three(), 512), new(trial)
+	c, r := newConsortium(t, threeBanks(), 512), new(trial)
 	log := c.log(t)
 	var readers []*partytest.Reader
 	for i, config := range c.configs(ledgers, 1, 0.5) {
@@ -98,7 +98,7 @@ func (r *trial) done(t *testing.T, bank int) *propagate.Done {
 // Bob's account x receives 100 from account b (score 0.2). Each case varies how the two banks
 // record further payments from account a (score 1).
 func TestMatchingRules(t *testing.T) {
-	pay, wages := pays("a", 100, ""), pays("a", 700, "wages")
+	pay, wages := paymentToBob("a", 100, ""), paymentToBob("a", 700, "wages")
 	const counted, ignored, unconfirmed = 0.3, 0.1, 0.05
 	for name, c := range map[string]struct {
 		payer, payerMargin, payee, payeeMargin string
@@ -107,10 +107,10 @@ func TestMatchingRules(t *testing.T) {
 		edges, money                           float64 // fractions of edges and money that bob finds unmatched
 	}{
 		"agreed":                   {pay, "", pay, "", counted, counted, 1, 0, 0},
-		"fee":                      {pays("a", 115, ""), "", pay, "", counted, ignored, 1, 0, 0},
-		"another case":             {pay, "", pays("A", 100, ""), "", counted, ignored, 1, 0, 0},
+		"fee":                      {paymentToBob("a", 115, ""), "", pay, "", counted, ignored, 1, 0, 0},
+		"another case":             {pay, "", paymentToBob("A", 100, ""), "", counted, ignored, 1, 0, 0},
 		"a row in another case":    {pay + "a,alice,X,bob,1,0,\n", "", pay, "", counted, counted, 1, 0, 0},
-		"a margin in another case": {pay, "a,alice,X,bob,1,0,\n", pay, pays("A", 1, ""), counted, counted, 1, 0, 0},
+		"a margin in another case": {pay, "a,alice,X,bob,1,0,\n", pay, paymentToBob("A", 1, ""), counted, counted, 1, 0, 0},
 		"only the payee":           {"", "", pay, "", unconfirmed, ignored, 0, 0.5, 0.5},
 		"only the payer":           {pay, "", "", "", ignored, ignored, 0, 0.5, 0},
 		"left last month":          {"", pay, pay, "", counted, ignored, 1, 0, 0},
@@ -126,9 +126,9 @@ func TestMatchingRules(t *testing.T) {
 		"wages and a late payment": {wages, pay, wages + pay, "", counted, ignored, 1, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			other, rules := pays("b", 100, ""), protocol5()
+			other, rules := paymentToBob("b", 100, ""), protocol5()
 			banks := [3]books{{"a,1\nb,0.2\n", other + c.payer, c.payerMargin}, {"x,0\n", other + c.payee, c.payeeMargin}}
-			r := try(t, readBooks(t, rules, banks), nil, nil)
+			r := runTrial(t, readBooks(t, rules, banks), nil, nil)
 			bob := r.done(t, 1)
 			edges, money := bob.Report.Matching.Peers[0].Unmatched()
 			if !(math.Abs(bob.Scores[0].Final-c.score) <= 1e-9) || r.sent != 1+c.sent || edges != c.edges || money != c.money {
@@ -137,9 +137,9 @@ func TestMatchingRules(t *testing.T) {
 			if theirs, _ := r.done(t, 0).Report.Matching.Peers[0].Unmatched(); theirs != edges {
 				t.Errorf("alice finds %v of the edges unmatched", theirs)
 			}
-			compare(t, readBooks(t, rules, banks), 1, []float64{0.5})
+			compareWithPlain(t, readBooks(t, rules, banks), 1, []float64{0.5})
 			rules.Reconcile = false
-			if got := try(t, readBooks(t, rules, banks), nil, nil).done(t, 1).Scores[0].Final; !(math.Abs(got-c.protocol4) <= 1e-9) {
+			if got := runTrial(t, readBooks(t, rules, banks), nil, nil).done(t, 1).Scores[0].Final; !(math.Abs(got-c.protocol4) <= 1e-9) {
 				t.Errorf("protocol 4 gives %v", got)
 			}
 		})
@@ -150,7 +150,7 @@ func TestMatchingRules(t *testing.T) {
 // a payment differently.
 func randomBooks(t *rapid.T, agree bool) (banks [3]books) {
 	for i := range banks {
-		banks[i] = books{accounts: "a,0.9\nC,0.6\nb,0.3\n", transactions: fmt.Sprintf("a,%s,b,%[1]s,5,1,\n", three()[i])}
+		banks[i] = books{accounts: "a,0.9\nC,0.6\nb,0.3\n", transactions: fmt.Sprintf("a,%s,b,%[1]s,5,1,\n", threeBanks()[i])}
 	}
 	draw := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
 	for range draw(20) {
@@ -165,7 +165,7 @@ func randomBooks(t *rapid.T, agree bool) (banks [3]books) {
 				file = []*string{file, file, &banks[bank].margin, new(string)}[draw(4)]
 				fee, kind = draw(3)/2, []string{"", "", "wages"}[draw(3)]
 			}
-			pair := fmt.Sprintf("%c,%s,%c,%s", ids[payer], three()[from], ids[payee], three()[to])
+			pair := fmt.Sprintf("%c,%s,%c,%s", ids[payer], threeBanks()[from], ids[payee], threeBanks()[to])
 			*file += fmt.Sprintf("%s,%d,%d,%s\n", pair, amount+fee, period, kind)
 		}
 	}
@@ -181,7 +181,7 @@ func randomRules(t *rapid.T) ledger.Rules {
 func TestRandomBooks(t *testing.T) {
 	long.NoRace(t)
 	checkSessions(t, func(t *rapid.T) {
-		compare(t, readBooks(t, randomRules(t), randomBooks(t, false)), 2, []float64{0.5})
+		compareWithPlain(t, readBooks(t, randomRules(t), randomBooks(t, false)), 2, []float64{0.5})
 	})
 }
 
@@ -196,7 +196,7 @@ func TestAgreeingBooksScoreAsInProtocol4(t *testing.T) {
 	})
 }
 
-func limit(share uint32) func(*schema.PropagateManifest) {
+func limitUnmatched(share uint32) func(*schema.PropagateManifest) {
 	return func(m *schema.PropagateManifest) { m.LimitUnmatched, m.MaxUnmatched = true, share }
 }
 
@@ -204,10 +204,10 @@ func limit(share uint32) func(*schema.PropagateManifest) {
 // bob's view. If either bank refuses, charlie must not send scores, although his own edges match.
 func TestMaxUnmatched(t *testing.T) {
 	const third = "p,charlie,x,bob,1,0,\n"
-	ledgers := readBooks(t, protocol5(), [3]books{{"a,1\n", pays("a", 10, ""), ""},
-		{"x,0\n", pays("a", 10, "") + pays("b", 30, "") + third, ""}, {"p,1\n", third, ""}})
+	ledgers := readBooks(t, protocol5(), [3]books{{"a,1\n", paymentToBob("a", 10, ""), ""},
+		{"x,0\n", paymentToBob("a", 10, "") + paymentToBob("b", 30, "") + third, ""}, {"p,1\n", third, ""}})
 	for share, want := range map[uint32][3]bool{750_000: {}, 749_999: {1: true}, 500_000: {1: true}, 499_999: {true, true}} {
-		r := try(t, ledgers, limit(share), nil)
+		r := runTrial(t, ledgers, limitUnmatched(share), nil)
 		var refused [3]bool
 		for i, err := range r.errs {
 			refused[i] = party.VerdictOf(err) == party.VerdictRefused
@@ -221,16 +221,16 @@ func TestMaxUnmatched(t *testing.T) {
 
 func TestMismatchFailAcceptsTheMargin(t *testing.T) {
 	strict := func(m *schema.PropagateManifest) { m.FailOnMismatch = true }
-	pay := pays("a", 10, "")
-	try(t, readBooks(t, protocol5(), [3]books{{"a,1\n", "", pay}, {"x,0\n", pay, ""}}), strict, nil).done(t, 1)
-	r := try(t, readBooks(t, protocol5(), [3]books{{"a,1\n", pay + pay, ""}, {"x,0\n", pay, ""}}), strict, nil)
+	pay := paymentToBob("a", 10, "")
+	runTrial(t, readBooks(t, protocol5(), [3]books{{"a,1\n", "", pay}, {"x,0\n", pay, ""}}), strict, nil).done(t, 1)
+	r := runTrial(t, readBooks(t, protocol5(), [3]books{{"a,1\n", pay + pay, ""}, {"x,0\n", pay, ""}}), strict, nil)
 	if party.VerdictOf(r.errs[1]) != party.VerdictRefused {
 		t.Errorf("different amounts: %v", r.errs)
 	}
 }
 
 func TestMixedVersionsBlameNobody(t *testing.T) {
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	configs := c.configs(readBooks(t, protocol5(), [3]books{}), 1, 0.5)
 	configs[2] = c.configs(readBooks(t, ledger.Rules{}, [3]books{}), 1, 0.5)[2]
 	log := c.log(t)
@@ -240,13 +240,13 @@ func TestMixedVersionsBlameNobody(t *testing.T) {
 	}
 	for i, err := range runErrors(readers...) {
 		if party.VerdictOf(err) != party.VerdictDisagree {
-			t.Errorf("%s: %v", three()[i], err)
+			t.Errorf("%s: %v", threeBanks()[i], err)
 		}
 	}
 }
 
 func TestChangedMarginIsChangedInput(t *testing.T) {
-	c, pay := newConsortium(t, three(), 512), pays("a", 10, "")
+	c, pay := newConsortium(t, threeBanks(), 512), paymentToBob("a", 10, "")
 	banks, log := [3]books{{"a,1\n", "", pay}, {"x,0\n", pay, ""}}, c.log(t)
 	if _, err := c.run(t, log, c.configs(readBooks(t, protocol5(), banks), 1, 0.5)); err != nil {
 		t.Fatal(err)

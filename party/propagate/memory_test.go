@@ -80,7 +80,7 @@ func TestReleaseFreesScores(t *testing.T) {
 	}
 	alice := readers[0].Machine
 	for _, round := range []string{"scores.0.1", "final"} {
-		forward(t, round, readers...)
+		advanceTo(t, round, readers...)
 		previous := propagate.Previous(alice.Round())
 		if previous.Value() == nil {
 			t.Fatalf("%s begins without scores", round)

@@ -28,7 +28,9 @@ func neighbourhood(minAmount uint64) ledger.Rules {
 }
 
 // paymentFromBob returns a CSV row in which bob's account x pays alice's account payee.
-func paid(payee, amount string) string { return fmt.Sprintf("x,bob,%s,alice,%s,0,\n", payee, amount) }
+func paymentFromBob(payee, amount string) string {
+	return fmt.Sprintf("x,bob,%s,alice,%s,0,\n", payee, amount)
+}
 
 // inOnePeriod returns books with all payments in period 0.
 func inOnePeriod(banks [3]books) [3]books {
@@ -43,33 +45,33 @@ func TestNeighbourhoodOfRandomBooks(t *testing.T) {
 	long.NoRace(t)
 	checkSessions(t, func(t *rapid.T) {
 		rules := neighbourhood(rapid.SampledFrom([]uint64{0, 20}).Draw(t, "min_amount"))
-		compare(t, readBooks(t, rules, inOnePeriod(randomBooks(t, false))), 1, nil)
+		compareWithPlain(t, readBooks(t, rules, inOnePeriod(randomBooks(t, false))), 1, nil)
 	})
 }
 
 // Bob's account x pays alice's account a, whose score is 1. The same matching rules must apply when
 // a score propagates backwards, from payee to payer.
 func TestMatchingRulesBackwards(t *testing.T) {
-	pay, wages := paid("a", "100"), "x,bob,a,alice,100,0,wages\n"
+	pay, wages := paymentFromBob("a", "100"), "x,bob,a,alice,100,0,wages\n"
 	for name, c := range map[string]struct {
 		alice, aliceMargin, bob, bobMargin string
 		g                                  float64
 	}{
 		"agreed":             {pay, "", pay, "", 1},
-		"fee":                {paid("a", "6.25"), "", pay, "", 2}, // g = (100/6.25)^(1/4)
-		"another case":       {pay, "", paid("A", "100"), "", 1},
+		"fee":                {paymentFromBob("a", "6.25"), "", pay, "", 2}, // g = (100/6.25)^(1/4)
+		"another case":       {pay, "", paymentFromBob("A", "100"), "", 1},
 		"only the payer":     {"", "", pay, "", 0},
 		"only the payee":     {pay, "", "", "", 0},
 		"left next month":    {pay, "", "", pay, 0},
 		"wages at the payee": {wages, "", pay, "", 0},
-		"no such account":    {"", paid("gone", "100"), paid("gone", "100"), "", 0},
+		"no such account":    {"", paymentFromBob("gone", "100"), paymentFromBob("gone", "100"), "", 0},
 		"arrives next month": {"a,alice,b,alice,100,0,\n", pay, pay, "", 1},
 	} {
 		ledgers := readBooks(t, neighbourhood(0), [3]books{{"a,1\nb,0\n", c.alice, c.aliceMargin}, {"x,0\n", c.bob, c.bobMargin}})
-		if got := try(t, ledgers, nil, nil).done(t, 1).Scores[0].G; !(math.Abs(got-c.g) <= 1e-9) {
+		if got := runTrial(t, ledgers, nil, nil).done(t, 1).Scores[0].G; !(math.Abs(got-c.g) <= 1e-9) {
 			t.Errorf("%s: g is %v, want %v", name, got, c.g)
 		}
-		compare(t, ledgers, 1, nil)
+		compareWithPlain(t, ledgers, 1, nil)
 	}
 }
 
@@ -82,15 +84,15 @@ func TestProbe(t *testing.T) {
 		alice, margin, bob string
 		weight             float64 // weight of the probing edge, or 0 if the probe fails
 	}{
-		"a cent":                  {0, paid("a", "0.01"), "", paid("a", "0.01"), 0.1},
-		"a cent, with a minimum":  {100, paid("a", "0.01"), "", paid("a", "0.01"), 0},
-		"booked as more":          {100, paid("a", "0.01"), "", paid("a", "100"), 0},
-		"a cent in the margin":    {100, "", paid("a", "0.01"), paid("a", "100"), 0},
-		"made up":                 {100, "", "", paid("a", "100"), 0},
-		"the minimum, paid truly": {100, paid("a", "100"), "", paid("a", "100"), 10},
+		"a cent":                  {0, paymentFromBob("a", "0.01"), "", paymentFromBob("a", "0.01"), 0.1},
+		"a cent, with a minimum":  {100, paymentFromBob("a", "0.01"), "", paymentFromBob("a", "0.01"), 0},
+		"booked as more":          {100, paymentFromBob("a", "0.01"), "", paymentFromBob("a", "100"), 0},
+		"a cent in the margin":    {100, "", paymentFromBob("a", "0.01"), paymentFromBob("a", "100"), 0},
+		"made up":                 {100, "", "", paymentFromBob("a", "100"), 0},
+		"the minimum, paid truly": {100, paymentFromBob("a", "100"), "", paymentFromBob("a", "100"), 10},
 	} {
 		banks := [3]books{{"a,0.7\nb,0\n", other + c.alice, c.margin}, {"x,0\n", c.bob, ""}}
-		r := try(t, readBooks(t, neighbourhood(c.minAmount), banks), nil, nil)
+		r := runTrial(t, readBooks(t, neighbourhood(c.minAmount), banks), nil, nil)
 		got, want := r.done(t, 1).Scores[0].G, 0.7*math.Sqrt(c.weight/(30+c.weight))
 		if !(math.Abs(got-want) <= 1e-9) || (r.sent > 0) != (c.weight > 0) {
 			t.Errorf("%s: g is %v, want %v; %d scores sent", name, got, want, r.sent)
@@ -101,8 +103,8 @@ func TestProbe(t *testing.T) {
 // Bob's tags claim that his one-cent payment meets min_amount. Alice must still exclude it, based
 // on her own ledger.
 func TestSenderEnforcesTheMinimum(t *testing.T) {
-	ledgers := readBooks(t, neighbourhood(100), [3]books{{"a,0.7\n", paid("a", "0.01"), ""}, {"x,0\n", paid("a", "0.01"), ""}})
-	r := try(t, ledgers, nil, func(round string, chunk party.Chunk) party.Chunk {
+	ledgers := readBooks(t, neighbourhood(100), [3]books{{"a,0.7\n", paymentFromBob("a", "0.01"), ""}, {"x,0\n", paymentFromBob("a", "0.01"), ""}})
+	r := runTrial(t, ledgers, nil, func(round string, chunk party.Chunk) party.Chunk {
 		if round == "agree" && chunk.To == 0 {
 			chunk.Data[20] = 1
 		}
@@ -114,10 +116,10 @@ func TestSenderEnforcesTheMinimum(t *testing.T) {
 }
 
 func TestMinSourcesCountsPayees(t *testing.T) {
-	rows := paid("a", "5") + paid("b", "5") + "y,bob,a,alice,5,0,\n"
+	rows := paymentFromBob("a", "5") + paymentFromBob("b", "5") + "y,bob,a,alice,5,0,\n"
 	ledgers := readBooks(t, neighbourhood(0),
 		[3]books{{"a,0.7\nb,0.1\n", rows, ""}, {"x,0\ny,0\nz,0\n", rows + "z,bob,y,bob,1,0,\n", ""}})
-	scores := try(t, ledgers, func(m *schema.PropagateManifest) { m.MinSources = 2 }, nil).done(t, 1).Scores
+	scores := runTrial(t, ledgers, func(m *schema.PropagateManifest) { m.MinSources = 2 }, nil).done(t, 1).Scores
 	for i, withheld := range []bool{false, true, true} { // z's only foreign source is a, via y
 		if s := scores[i]; s.Withheld != withheld || (s.G == 0) != withheld {
 			t.Errorf("%+v", s)
@@ -141,8 +143,8 @@ func star(leaves int) [3]books {
 func propagateWith(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest),
 	deltas ...float64) []*propagate.Done {
 	t.Helper()
-	c := newConsortium(t, three(), 512)
-	done, err := c.run(t, c.log(t), c.changed(ledgers, change, deltas...))
+	c := newConsortium(t, threeBanks(), 512)
+	done, err := c.run(t, c.log(t), c.configsWith(ledgers, change, deltas...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +153,7 @@ func propagateWith(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.P
 
 // configsWith returns the configurations for a one-period session, with the size limits lifted and
 // change applied to each manifest.
-func (c *consortium) changed(ledgers []*ledger.Ledger, change func(*schema.PropagateManifest),
+func (c *consortium) configsWith(ledgers []*ledger.Ledger, change func(*schema.PropagateManifest),
 	deltas ...float64) []propagate.Config {
 	configs := c.configs(ledgers, 1, deltas...)
 	for i := range configs {
@@ -206,8 +208,8 @@ func TestOpenShare(t *testing.T) {
 // Bob may decrypt 11 of his 42 scores. At 3 scores per ciphertext that allows 4 ciphertexts, so he
 // must be blamed for a fifth.
 func TestOpeningMoreThanTheShare(t *testing.T) {
-	c := newConsortium(t, three(), 512)
-	configs := c.changed(readBooks(t, neighbourhood(0), star(42)), openShare)
+	c := newConsortium(t, threeBanks(), 512)
+	configs := c.configsWith(readBooks(t, neighbourhood(0), star(42)), openShare)
 	for _, more := range []int{0, 1} {
 		log, published := c.log(t), 0
 		bob := c.altered(t, 1, configs[1], func(round string, chunk party.Chunk) party.Chunk {
@@ -227,13 +229,13 @@ func TestOpeningMoreThanTheShare(t *testing.T) {
 
 func TestCrashesWithNoiseAndOpenShare(t *testing.T) {
 	long.Test(t)
-	rows := paid("a", "5") + pays("b", 7, "")
+	rows := paymentFromBob("a", "5") + paymentToBob("b", 7, "")
 	third := "x,bob,p,charlie,3,0,\n" // so that the score of x goes to two banks
 	ledgers := readBooks(t, neighbourhood(0),
 		[3]books{{"a,0.7\nb,0.1\n", rows, ""}, {"x,0.2\ny,0\n", rows + third, ""}, {"p,1\n", third, ""}})
-	c := newConsortium(t, three(), 512)
-	configs := c.changed(ledgers, func(m *schema.PropagateManifest) { m.OpenShare, m.Noise = 500_000, 50_000 })
-	if _, _, err := crashes(c.reference(t, configs), 1); err != nil {
+	c := newConsortium(t, threeBanks(), 512)
+	configs := c.configsWith(ledgers, func(m *schema.PropagateManifest) { m.OpenShare, m.Noise = 500_000, 50_000 })
+	if _, _, err := checkCrashes(c.reference(t, configs), 1); err != nil {
 		t.Fatal(err)
 	}
 }

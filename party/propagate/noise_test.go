@@ -25,7 +25,7 @@ func pairs(count int, score float64) (banks [3]books) {
 		banks[0].accounts += fmt.Sprintf("a%04d,%v\nb%04[1]d,0\n", i, score)
 		banks[0].transactions += fmt.Sprintf("a%04d,alice,b%04[1]d,alice,100,0,\n", i)
 		for b := 1; b < 3; b++ {
-			row := fmt.Sprintf("a%04d,alice,x%04[1]d,%s,100,0,\n", i, three()[b])
+			row := fmt.Sprintf("a%04d,alice,x%04[1]d,%s,100,0,\n", i, threeBanks()[b])
 			banks[b].accounts += fmt.Sprintf("x%04d,0.5\n", i)
 			banks[0].transactions, banks[b].transactions = banks[0].transactions+row, banks[b].transactions+row
 		}
@@ -104,9 +104,9 @@ func TestLargestNoiseFitsTheSlots(t *testing.T) {
 
 // Noise must have full precision, or it would leave a score's low-order bits exposed.
 func TestNoiseFillsTheLowBits(t *testing.T) {
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	for _, rules := range []ledger.Rules{protocol5(), neighbourhood(0)} {
-		configs, sent := c.changed(readBooks(t, rules, pairs(40, 0)), noise(62_500), 0.5, 0.5), make(map[string][]byte)
+		configs, sent := c.configsWith(readBooks(t, rules, pairs(40, 0)), noise(62_500), 0.5, 0.5), make(map[string][]byte)
 		alice := c.altered(t, 0, configs[0], func(round string, chunk party.Chunk) party.Chunk {
 			if strings.HasPrefix(round, "scores") && chunk.To == 1 {
 				sent[round] = chunk.Data
@@ -152,10 +152,10 @@ func (c *consortium) decrypt(t *testing.T, config propagate.Config, data []byte)
 // Bob sends a value too far out of range to be caused by noise. Alice must get an error rather than
 // a wrong score.
 func TestValueBeyondTheNoise(t *testing.T) {
-	ledgers := readBooks(t, neighbourhood(0), [3]books{{"a,0.7\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}})
-	key := newConsortium(t, three(), 512).keys[0].Key
+	ledgers := readBooks(t, neighbourhood(0), [3]books{{"a,0.7\n", paymentFromBob("a", "5"), ""}, {"x,0\n", paymentFromBob("a", "5"), ""}})
+	key := newConsortium(t, threeBanks(), 512).keys[0].Key
 	for _, value := range []int64{-100, 100} {
-		r := try(t, ledgers, noise(50_000), func(round string, chunk party.Chunk) party.Chunk {
+		r := runTrial(t, ledgers, noise(50_000), func(round string, chunk party.Chunk) party.Chunk {
 			if round == "scores.0.1" && chunk.To == 0 {
 				x := new(big.Int).Lsh(big.NewInt(value), 52+48)
 				chunk.Data = key.Embed([]*big.Int{x.Mod(x, key.N)}).Append(nil)

@@ -16,13 +16,13 @@ import (
 // listener is a stub round that passes the party's secrets to onSend.
 type listener struct {
 	party.Ended
-	hear func(*party.Secrets)
+	onSend func(*party.Secrets)
 }
 
 func (listener) Plan() party.Plan { return party.Plan{Name: "listen"} }
 
 func (l listener) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	l.hear(s)
+	l.onSend(s)
 	return func(func(party.Chunk, error) bool) {}
 }
 
@@ -42,7 +42,7 @@ func TestNonceNeedsTheShare(t *testing.T) {
 		}
 		return out
 	}
-	first := listener{hear: func(s *party.Secrets) {
+	first := listener{onSend: func(s *party.Secrets) {
 		for share := range int64(3) {
 			one, again := read(propagate.NonceStream(s, big.NewInt(share), [32]byte{1})), read(propagate.NonceStream(s, big.NewInt(share), [32]byte{1}))
 			if !bytes.Equal(one, again) {

@@ -41,14 +41,14 @@ func (c *consortium) cheating(t *testing.T, member int, config propagate.Config,
 
 // doubled returns an alteration that multiplies the partial decryption at index by two in the
 // broadcast for targetRound.
-func doubled(config propagate.Config, where string, at int) alteration {
+func doubled(config propagate.Config, targetRound string, index int) alteration {
 	width, done := config.Key.ResidueRing().Width(), false
 	return func(round string, chunk party.Chunk) party.Chunk {
-		if round == where && chunk.To == party.Everybody && !done {
+		if round == targetRound && chunk.To == party.Everybody && !done {
 			done = true // leave the proof, which follows in a separate chunk, unchanged
 			data := slices.Clone(chunk.Data)
-			value := new(big.Int).SetBytes(data[at*width : (at+1)*width])
-			value.Mod(value.Lsh(value, 1), config.Key.N).FillBytes(data[at*width : (at+1)*width])
+			value := new(big.Int).SetBytes(data[index*width : (index+1)*width])
+			value.Mod(value.Lsh(value, 1), config.Key.N).FillBytes(data[index*width : (index+1)*width])
 			chunk.Data = data
 		}
 		return chunk
@@ -112,7 +112,7 @@ func TestWrongPartialDecryption(t *testing.T) {
 // TestWrongFolder checks that a party refuses to start with another party's data.
 func TestWrongFolder(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
-	ledgers := small(t)
+	ledgers := smallNetwork(t)
 	config := c.configs([]*ledger.Ledger{ledgers[2]}, 1, 0.5)[0]
 	if _, err := propagate.Start(config); err == nil || !strings.Contains(err.Error(), "the key share does not belong to charlie") {
 		t.Errorf("alice's share: %v", err)
@@ -132,7 +132,7 @@ func TestTooMuchData(t *testing.T) {
 		"has 2 accounts, but max_accounts allows 1": func(c *propagate.Config) { c.Manifest.MaxAccounts = 1 },
 		"more than 1 edges with charlie":            func(c *propagate.Config) { c.Manifest.MaxEdges = 1 },
 	} {
-		config := c.configs(small(t)[1:], 1, 0.5)[0]
+		config := c.configs(smallNetwork(t)[1:], 1, 0.5)[0]
 		change(&config)
 		if _, err := propagate.Start(config); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

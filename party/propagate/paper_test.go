@@ -83,7 +83,7 @@ func (w world) final(t *testing.T) []float64 {
 	ledgers := read(t, w.files(), banks)
 	byName := map[string]float64{}
 	want := plain.Propagate(ledgers, w.delta, worldPeriods)
-	for b, done := range propagated(t, ledgers, worldPeriods, w.delta...) {
+	for b, done := range mustPropagate(t, ledgers, worldPeriods, w.delta...) {
 		for k, score := range done.Scores {
 			byName[banks[b]+"/"+score.ID] = score.Final
 			if !(math.Abs(score.Final-want[b].Scores[k].Final) <= 1e-9) {
@@ -105,7 +105,7 @@ func (w world) final(t *testing.T) []float64 {
 // checkNear checks that got and want differ by at most twice the error bound. With 4 iterations, at
 // most 20 incoming edges and 40 weight bits, that is 2·4·(1/2 + 20/4)·2^-40 = 4·10^-11. Rounding to
 // 32 score bits affects both equally.
-func near(t *testing.T, what string, got, want []float64) {
+func checkNear(t *testing.T, what string, got, want []float64) {
 	t.Helper()
 	for i := range want {
 		if !(math.Abs(got[i]-want[i]) <= 4e-11) {
@@ -126,23 +126,23 @@ func TestScoresOfEncryptedRuns(t *testing.T) {
 		for i := range w.names {
 			w.names[i] = fmt.Sprintf("other %d", (5*i+3)%9)
 		}
-		near(t, "other names", w.final(t), want)
+		checkNear(t, "other names", w.final(t), want)
 
 		w = base.clone()
 		w.banks = []string{"charlie", "alice", "bob"}
-		near(t, "banks with each other's names", w.final(t), want)
+		checkNear(t, "banks with each other's names", w.final(t), want)
 
 		w = base.clone()
 		for i := range w.home {
 			w.home[i] = (i / 2) % 3
 		}
-		near(t, "accounts at other banks", w.final(t), want)
+		checkNear(t, "accounts at other banks", w.final(t), want)
 
 		w = base.clone()
 		for i := range w.home {
 			w.home[i] = 1
 		}
-		near(t, "all accounts at one bank", w.final(t), want)
+		checkNear(t, "all accounts at one bank", w.final(t), want)
 
 		// Split payments are summed before propagation, so the scores must be exactly equal.
 		w = base.clone()
@@ -192,7 +192,7 @@ func TestExtremesOfEncryptedRuns(t *testing.T) {
 	} {
 		ledgers := read(t, banks, names)
 		deltas := []float64{0.75, 0.5}
-		done := propagated(t, ledgers, 1, deltas...)
+		done := mustPropagate(t, ledgers, 1, deltas...)
 		for b, want := range plain.Propagate(ledgers, deltas, 1) {
 			if len(done[b].Scores) != len(want.Scores) {
 				t.Errorf("%s: %d scores at %s, want %d", what, len(done[b].Scores), want.Bank, len(want.Scores))

@@ -42,7 +42,7 @@ func TestKnownAnswer(t *testing.T) {
 	}
 	want := map[string]float64{"a": .35, "b": .1125, "c": .275, "d": .0875, "e": .1, "f": .075, "g": .3, "h": .3,
 		"i": .125}
-	for _, done := range propagated(t, read(t, banks, []string{"alice", "bob", "charlie"}), 1, .5, .5, .5) {
+	for _, done := range mustPropagate(t, read(t, banks, []string{"alice", "bob", "charlie"}), 1, .5, .5, .5) {
 		for _, score := range done.Scores {
 			if !(math.Abs(score.Final-want[score.ID]) <= 1e-9) {
 				t.Errorf("%s: %v, want %v", score.ID, score.Final, want[score.ID])
@@ -56,9 +56,9 @@ func TestKnownAnswer(t *testing.T) {
 }
 
 // compareWithPlain runs the protocol and checks that the results match those of package plain.
-func compare(t tb, ledgers []*ledger.Ledger, periods int, deltas []float64) {
+func compareWithPlain(t tb, ledgers []*ledger.Ledger, periods int, deltas []float64) {
 	t.Helper()
-	done := propagated(t, ledgers, periods, deltas...)
+	done := mustPropagate(t, ledgers, periods, deltas...)
 	for i, want := range plain.Propagate(ledgers, deltas, periods) {
 		want.Matching.Spelled = nil
 		if got := done[i].Report; !reflect.DeepEqual(got.Matching, want.Matching) || !slices.Equal(got.Dropped, want.Dropped) {
@@ -98,7 +98,7 @@ func TestRandomNetworks(t *testing.T) {
 				addTransaction(t, banks, names, accounts, periods)
 			}
 		}
-		compare(t, read(t, banks, names), periods, deltas)
+		compareWithPlain(t, read(t, banks, names), periods, deltas)
 	})
 }
 
@@ -163,13 +163,13 @@ func compareFolders(t *testing.T, folders []exampledata.Folder, periods int, del
 		}
 		ledgers = append(ledgers, l)
 	}
-	compare(t, ledgers, periods, deltas)
+	compareWithPlain(t, ledgers, periods, deltas)
 }
 
 // smallNetwork returns ledgers in which bob and charlie each list a transaction that the other does
 // not, and disagree on the amount of a third. Alice's account a has income only from bob's account
 // x.
-func small(t *testing.T) []*ledger.Ledger {
+func smallNetwork(t *testing.T) []*ledger.Ledger {
 	agreed := "x,bob,a,alice,5,0\n"
 	return read(t, map[string]bank{
 		"alice":   {"a,0.5\n", agreed},
@@ -180,7 +180,7 @@ func small(t *testing.T) []*ledger.Ledger {
 
 // TestReport checks that every bank is told how its transactions compare with those of the others.
 func TestReport(t *testing.T) {
-	done := propagated(t, small(t), 1, 0.5)
+	done := mustPropagate(t, smallNetwork(t), 1, 0.5)
 	want := []string{
 		"[bob: 1 agreed, 0 only here, 0 only there, 0 with different amounts charlie: 0 agreed, 0 only here, 0 only there, 0 with different amounts] 1",
 		"[alice: 1 agreed, 0 only here, 0 only there, 0 with different amounts charlie: 0 agreed, 1 only here, 1 only there, 1 with different amounts] 0",
@@ -211,7 +211,7 @@ func TestPolicies(t *testing.T) {
 			"disclosure.max_single_source"},
 	} {
 		c2 := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
-		configs := c2.configs(small(t), 1, 0.5)
+		configs := c2.configs(smallNetwork(t), 1, 0.5)
 		for i := range configs {
 			c.change(&configs[i].Manifest)
 		}
@@ -223,7 +223,7 @@ func TestPolicies(t *testing.T) {
 		}
 	}
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
-	configs := c.configs(small(t), 1, 0.5)
+	configs := c.configs(smallNetwork(t), 1, 0.5)
 	for i := range configs {
 		configs[i].Manifest.LimitDisclosure, configs[i].Manifest.MaxSingleSource = true, 1
 		configs[i].Manifest.FullRandomizer = true
@@ -237,7 +237,7 @@ func TestPolicies(t *testing.T) {
 // and can resume with the original data.
 func TestChangedInput(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
-	ledgers := small(t)
+	ledgers := smallNetwork(t)
 	log := c.log(t)
 	want, err := c.run(t, log, c.configs(ledgers, 1, 0.5))
 	if err != nil {
@@ -303,11 +303,11 @@ func TestStartRefuses(t *testing.T) {
 		"iterations":      func(c *propagate.Config) { c.Manifest.Delta = make([]uint64, 12) },
 		"must be below 1": func(c *propagate.Config) { c.Manifest.Delta = []uint64{1 << 40} },
 		"key is for 3 parties, but the consortium": func(c *propagate.Config) {
-			c.Roster = bigger(t, c.Roster)
+			c.Roster = largerRoster(t, c.Roster)
 			c.Manifest.Roster = c.Roster.Digest()
 		},
 	} {
-		config := c.configs(small(t), 1, 0.5)[0]
+		config := c.configs(smallNetwork(t), 1, 0.5)[0]
 		change(&config)
 		if _, err := propagate.Start(config); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want an error about %q", err, want)
@@ -316,7 +316,7 @@ func TestStartRefuses(t *testing.T) {
 }
 
 // largerRoster returns a roster with one more member.
-func bigger(t *testing.T, roster *schema.Roster) *schema.Roster {
+func largerRoster(t *testing.T, roster *schema.Roster) *schema.Roster {
 	other, _, err := partytest.Identities(append(roster.Names(), "zoe")...)
 	if err != nil {
 		t.Fatal(err)

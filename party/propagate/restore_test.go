@@ -18,7 +18,7 @@ import (
 // him with a different randomizer. He must write only the head, which shows that he did not
 // recompute his ciphertexts.
 func TestRestoredPartsAreNotRecomputed(t *testing.T) {
-	ledgers := small(t)
+	ledgers := smallNetwork(t)
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	configs := c.configs(ledgers, 1, 0.5, 0.25)
 	rounds := 0
@@ -144,7 +144,7 @@ func TestOpenWithoutBanks(t *testing.T) {
 
 // advanceTo steps readers until all have entered the named round but sent nothing in it. If they
 // stall, they vote to continue without the missing members.
-func forward(t *testing.T, name string, readers ...*partytest.Reader) {
+func advanceTo(t *testing.T, name string, readers ...*partytest.Reader) {
 	t.Helper()
 	for {
 		moved, there := false, 0
@@ -197,7 +197,7 @@ func (c *consortium) untilOpen(t *testing.T, log *partytest.Log, configs []propa
 	for i, config := range configs {
 		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
 	}
-	forward(t, "open", readers...)
+	advanceTo(t, "open", readers...)
 	return readers
 }
 

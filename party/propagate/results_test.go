@@ -14,7 +14,7 @@ import (
 // being blamed. He sends a ciphertext that corrupts alice's scores, so she aborts instead of
 // voting. He votes after her abort, which discards her partial decryptions, and then stays silent
 // in stand-in.1. Bob, who had already read all messages and voted, must keep his result.
-func TestOneBankTakesAllResults(t *testing.T) {
+func TestOneBankCannotBlockAllResults(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)
@@ -31,7 +31,7 @@ func TestOneBankTakesAllResults(t *testing.T) {
 	alice := partytest.NewReader(log, c.machine(t, 0, configs[0]))
 	bob := partytest.NewReader(log, c.machine(t, 1, configs[1]))
 	charlie := partytest.NewReader(log, c.altered(t, 2, configs[2], spoil))
-	forward(t, "open", alice, bob, charlie)
+	advanceTo(t, "open", alice, bob, charlie)
 	number := bob.Machine.Number()
 	for _, r := range []*partytest.Reader{alice, bob, charlie} {
 		sendHead(t, log, r, number)
@@ -58,7 +58,7 @@ func TestOneBankTakesAllResults(t *testing.T) {
 // TestOfflineBankGetsResultDespiteAbort takes bob offline after all banks have sent their messages
 // in the open round. Alice votes and exits with her result. Charlie then aborts, which discards his
 // partial decryptions. Bob must still recover his result from the log, without alice's help.
-func TestAbortTakesResultFromOfflineBank(t *testing.T) {
+func TestOfflineBankGetsResultDespiteAbort(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)

@@ -47,15 +47,15 @@ func TestRules(t *testing.T) {
 				}
 			}
 		}
-		compare(t, readWith(t, rules, ",kind", banks, names), 1, []float64{0.5, 0.25})
+		compareWithPlain(t, readWith(t, rules, ",kind", banks, names), 1, []float64{0.5, 0.25})
 	})
 }
 
 // TestExcludedEdgesAreCountedSeparately checks that both banks count an edge as excluded by the
 // rules, even if only one labels it as wages or lists it at all.
-func TestLeftOutEdgesAreCountedApart(t *testing.T) {
+func TestExcludedEdgesAreCountedSeparately(t *testing.T) {
 	pay := func(id, kind string) string { return fmt.Sprintf("%s,alice,%s,bob,5,0,%s\n", id, id, kind) }
-	done := propagated(t, readWith(t, ledger.Rules{LeaveOut: []string{"wages"}}, ",kind", map[string]bank{
+	done := mustPropagate(t, readWith(t, ledger.Rules{LeaveOut: []string{"wages"}}, ",kind", map[string]bank{
 		"alice": {"a,1\nb,1\nc,1\nd,1\n", pay("a", "wages") + pay("b", "wages") + pay("c", "") + pay("d", "wages")},
 		"bob":   {"a,0\nb,0\nc,0\nd,0\n", pay("a", "wages") + pay("b", "") + pay("c", "")},
 	}, []string{"alice", "bob", "charlie"}), 1, 0.5)
@@ -69,7 +69,7 @@ func TestLeftOutEdgesAreCountedApart(t *testing.T) {
 
 // TestExclusionWithoutRuleIsBlamed has bob mark a transaction as excluded although the session has
 // no exclusion rule. If accepted, this would bypass "mismatch: fail".
-func TestLeavesOutWithoutARule(t *testing.T) {
+func TestExclusionWithoutRuleIsBlamed(t *testing.T) {
 	const line = "x,bob,a,alice,5,0\n"
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)

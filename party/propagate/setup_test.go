@@ -49,14 +49,14 @@ func read(t tb, banks map[string]bank, names []string) []*ledger.Ledger {
 }
 
 // readWith is like read, but applies rules and appends extraColumns to the transactions header.
-func readWith(t tb, rules ledger.Rules, more string, banks map[string]bank, names []string) []*ledger.Ledger {
+func readWith(t tb, rules ledger.Rules, extraColumns string, banks map[string]bank, names []string) []*ledger.Ledger {
 	t.Helper()
 	var ledgers []*ledger.Ledger
 	for _, name := range names {
 		l, err := ledger.Read(rules, name, names,
 			ledger.File{Name: name + "/accounts.csv", Data: []byte("id,risk_score\n" + banks[name].accounts)},
 			ledger.File{Name: name + "/transactions.csv",
-				Data: []byte("id_source,bank_source,id_destination,bank_destination,amount,period" + more + "\n" + banks[name].transactions)})
+				Data: []byte("id_source,bank_source,id_destination,bank_destination,amount,period" + extraColumns + "\n" + banks[name].transactions)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +196,7 @@ func (c *consortium) run(t tb, log *partytest.Log, configs []propagate.Config) (
 }
 
 // mustPropagate runs a session with a 512-bit key and returns the banks' results.
-func propagated(t tb, ledgers []*ledger.Ledger, periods int, deltas ...float64) []*propagate.Done {
+func mustPropagate(t tb, ledgers []*ledger.Ledger, periods int, deltas ...float64) []*propagate.Done {
 	t.Helper()
 	var names []string
 	for _, l := range ledgers {

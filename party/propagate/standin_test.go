@@ -53,7 +53,7 @@ func TestBanksStopInAnyRound(t *testing.T) {
 		present := c.untilOpen(t, log, configs)
 		for _, stop := range plan {
 			name, sent := strings.CutSuffix(stop, "+") // "+" means that the bank sends its head before stopping
-			forward(t, name, present...)
+			advanceTo(t, name, present...)
 			stopped := present[1]
 			present = slices.Delete(slices.Clone(present), 1, 2)
 			if sent {
@@ -61,7 +61,7 @@ func TestBanksStopInAnyRound(t *testing.T) {
 			}
 			stopped.Close()
 		}
-		forward(t, "done", present...)
+		advanceTo(t, "done", present...)
 		for i := range names {
 			m := c.machine(t, i, configs[i])
 			run(t, partytest.NewReader(log, m))

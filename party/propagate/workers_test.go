@@ -17,15 +17,15 @@ import (
 )
 
 // localWorkers computes worker jobs in the test process.
-type nearby struct {
+type localWorkers struct {
 	job.Computer
 	jobs atomic.Int64
 }
 
-func (*nearby) Limit() int    { return job.MinLimit }
-func (*nearby) Capacity() int { return 5 }
+func (*localWorkers) Limit() int    { return job.MinLimit }
+func (*localWorkers) Capacity() int { return 5 }
 
-func (w *nearby) Run(n int, encode func(int, []byte) []byte) (results []*modular.Vector) {
+func (w *localWorkers) Run(n int, encode func(int, []byte) []byte) (results []*modular.Vector) {
 	for i := range n {
 		v, err := w.Compute(encode(i, nil))
 		if err != nil {
@@ -37,7 +37,7 @@ func (w *nearby) Run(n int, encode func(int, []byte) []byte) (results []*modular
 	return results
 }
 
-func withWorkers(configs []propagate.Config, workers *nearby) []propagate.Config {
+func withWorkers(configs []propagate.Config, workers *localWorkers) []propagate.Config {
 	configs = slices.Clone(configs)
 	for i := range configs {
 		configs[i].Workers = workers
@@ -49,16 +49,16 @@ func TestLongMessagesWithWorkers(t *testing.T) {
 	long.Gate(t)
 	c, configs := longMessages(t)
 	log := c.log(t)
-	if _, err := c.run(t, log, withWorkers(configs, new(nearby))); err != nil {
+	if _, err := c.run(t, log, withWorkers(configs, new(localWorkers))); err != nil {
 		t.Fatal(err)
 	}
 	checkLongMessages(t, log)
 }
 
 // TestWorkersDoNotChangeLog checks that protocol 5 writes the same log with and without workers.
-func TestWorkersKeepTheLog(t *testing.T) {
-	pay := pays("a", 100, "") + pays("b", 7, "") + "y,bob,b,alice,1,0,\n"
-	c, neighbourhood := newConsortium(t, three(), 512), protocol5()
+func TestWorkersDoNotChangeLog(t *testing.T) {
+	pay := paymentToBob("a", 100, "") + paymentToBob("b", 7, "") + "y,bob,b,alice,1,0,\n"
+	c, neighbourhood := newConsortium(t, threeBanks(), 512), protocol5()
 	neighbourhood.Neighbourhood, neighbourhood.OwnFunds, neighbourhood.Outside = true, false, false
 	banks := [3]books{{"a,0.5\nb,0\n", pay + "a,alice,b,alice,3,0,\n", ""}, {"x,0.25\ny,1\n", pay, ""}}
 	for name, configs := range map[string][]propagate.Config{
@@ -68,7 +68,7 @@ func TestWorkersKeepTheLog(t *testing.T) {
 		for i := range configs {
 			configs[i].Manifest.Noise, configs[i].Manifest.FullRandomizer = schema.ShareUnit/20, name == "flow"
 		}
-		alone, helped, workers := c.log(t), c.log(t), new(nearby)
+		alone, helped, workers := c.log(t), c.log(t), new(localWorkers)
 		if _, err := c.run(t, alone, configs); err != nil {
 			t.Fatal(name, err)
 		}
@@ -87,7 +87,7 @@ func TestLiesWithWorkers(t *testing.T) {
 	width := key.Ring().Width()
 	for name, value := range map[string]*big.Int{"no unit": key.N, "too large": key.Ring().Modulus()} {
 		var texts []string
-		for _, bob := range []propagate.Config{configs[1], withWorkers(configs, new(nearby))[1]} {
+		for _, bob := range []propagate.Config{configs[1], withWorkers(configs, new(localWorkers))[1]} {
 			alice := c.altered(t, 0, configs[0], func(round string, chunk party.Chunk) party.Chunk {
 				if round == "scores.0.0" && chunk.To == 1 && len(chunk.Data) > 2000*width {
 					chunk.Data = slices.Clone(chunk.Data)
@@ -108,14 +108,14 @@ func TestLiesWithWorkers(t *testing.T) {
 }
 
 // recordingWorkers wraps localWorkers and records the result of every job.
-type recording struct {
-	nearby
+type recordingWorkers struct {
+	localWorkers
 	mu      sync.Mutex
 	results []*big.Int
 }
 
-func (w *recording) Run(n int, encode func(int, []byte) []byte) []*modular.Vector {
-	results := w.nearby.Run(n, encode)
+func (w *recordingWorkers) Run(n int, encode func(int, []byte) []byte) []*modular.Vector {
+	results := w.localWorkers.Run(n, encode)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, v := range results {
@@ -128,13 +128,13 @@ func (w *recording) Run(n int, encode func(int, []byte) []byte) []*modular.Vecto
 // its scores. Workers must therefore not learn that ciphertext, either as a job result or as the
 // product of two results.
 func TestWorkersLackTheFinalCiphertext(t *testing.T) {
-	c := newConsortium(t, three(), 512)
+	c := newConsortium(t, threeBanks(), 512)
 	ring := c.keys[0].Key.Ring()
-	pay := paid("a", "5") + pays("a", 3, "")
+	pay := paymentFromBob("a", "5") + paymentToBob("a", 3, "")
 	ledgers := readBooks(t, protocol5(), [3]books{{"a,0.5\n", pay, ""}, {"x,0.25\n", pay, ""}})
 	for _, full := range []bool{false, true} {
-		configs := c.changed(ledgers, func(m *schema.PropagateManifest) { m.FullRandomizer = full }, 0.5)
-		workers := &recording{results: []*big.Int{big.NewInt(1)}}
+		configs := c.configsWith(ledgers, func(m *schema.PropagateManifest) { m.FullRandomizer = full }, 0.5)
+		workers := &recordingWorkers{results: []*big.Int{big.NewInt(1)}}
 		configs[0].Workers = workers
 		final := new(big.Int)
 		c.mustFinish(t, configs, [3]alteration{func(round string, chunk party.Chunk) party.Chunk {

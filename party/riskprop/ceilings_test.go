@@ -38,7 +38,7 @@ func TestCeilingBoundsTheAlerts(t *testing.T) {
 		t.Errorf("without a ceiling, bob gets %d scores", got)
 	}
 	b := paddedBanks(t, 1960)
-	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err == nil || len(b.store.Records()) > 0 {
+	if a := b.runParty(t.Context(), "bob", "run.yaml", nil); a.err == nil || len(b.store.Records()) > 0 {
 		t.Fatalf("bob has begun above his ceiling: %v", a.err)
 	}
 	b.padBob(t, 10)
@@ -57,7 +57,7 @@ func TestPaddingIsRefused(t *testing.T) {
 		files := map[string]string{"alice": "run.yaml", "bob": "open.yaml", "charlie": "open.yaml"}
 		want := fmt.Sprintf("bob announces %d accounts, and its ceiling is 50", 40+madeUp)
 		for range 2 { // a restart changes nothing
-			for name, a := range b.take(t, t.Context(), files, nil) {
+			for name, a := range b.runParties(t, t.Context(), files, nil) {
 				verdict := party.VerdictAborted
 				if name == "alice" {
 					verdict = party.VerdictRefused

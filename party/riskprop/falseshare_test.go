@@ -21,7 +21,7 @@ import (
 
 // Alice sends a corrupted share in the release round. The other parties must fail with the same
 // verdict on every invocation and write no scores, and an audit must not confirm any scores.
-func TestFalseShareOnEveryCall(t *testing.T) {
+func TestFalseShareFailsEveryInvocation(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
 	alice, log := b.prepared(t, "run.yaml"), b.store.Open(nil)
@@ -50,7 +50,7 @@ func TestFalseShareOnEveryCall(t *testing.T) {
 			node.Config{Log: log, Roster: alice.roster(), Machine: machine, Logger: zerolog.Nop()})
 	})
 	for call := range 2 {
-		for name, a := range b.take(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil) {
+		for name, a := range b.runParties(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil) {
 			_, written := os.Stat(b.path("scores-" + name + "/run"))
 			o := a.run.outcome
 			if o.Verdict != party.VerdictUnfit || o.Excluded != nil || !errors.Is(written, fs.ErrNotExist) {

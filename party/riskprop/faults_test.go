@@ -24,9 +24,9 @@ import (
 var errFull = errors.New("the disk is full")
 
 // A party's output may be logged, so it must omit the account ids that appear in data warnings.
-func TestPartyNamesNoAccount(t *testing.T) {
+func TestPartyOutputOmitsAccountIDs(t *testing.T) {
 	b := newBanksWithKey(t)
-	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-c9,charlie,acc-b1,bob,20\n")
+	b.writeData(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-c9,charlie,acc-b1,bob,20\n")
 	for name, a := range b.succeed(t, "run.yaml") {
 		missingWarning := name == "charlie" && !strings.Contains(a.out, "1 warning about the data")
 		if strings.Contains(a.out, "acc-") || missingWarning {
@@ -74,14 +74,14 @@ func (b *banks) cheat(t *testing.T) {
 
 // Inconsistent messages end a key generation even if the culprit cannot be identified. Each honest
 // party reports the same verdict when restarted, and a propagation that needs the key fails too.
-func TestPartyThatMeetsNonsense(t *testing.T) {
+func TestUnattributableFaultEndsSession(t *testing.T) {
 	b := newBanks(t)
 	var cheating sync.WaitGroup
 	cheating.Go(func() { b.cheat(t) })
-	ended := b.take(t, t.Context(), map[string]string{"alice": "keys.yaml", "bob": "keys.yaml"}, nil)
+	ended := b.runParties(t, t.Context(), map[string]string{"alice": "keys.yaml", "bob": "keys.yaml"}, nil)
 	cheating.Wait()
 	for name, a := range ended {
-		again, after := b.one(t.Context(), name, "keys.yaml", nil), b.one(t.Context(), name, "run.yaml", nil)
+		again, after := b.runParty(t.Context(), name, "keys.yaml", nil), b.runParty(t.Context(), name, "run.yaml", nil)
 		for what, got := range map[string]error{"the key generation": a.err, "the same again": again.err, "a propagation": after.err} {
 			if !party.VerdictOf(got).Ended() || !strings.Contains(got.Error(), "public data do not tell which") {
 				t.Errorf("%s, %s: verdict %s: %v", name, what, party.VerdictOf(got), got)
@@ -99,12 +99,12 @@ func TestPartyThatMeetsNonsense(t *testing.T) {
 }
 
 // A propagation that replays a failed key generation must report it as failed, not as unfinished.
-func TestReplayThatDisagrees(t *testing.T) {
+func TestReplayOfFailedKeygen(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "keys.yaml", "other.yaml", "kappa: 100")
-	b.take(t, t.Context(), map[string]string{"alice": "keys.yaml", "bob": "other.yaml", "charlie": "keys.yaml"}, nil)
+	b.runParties(t, t.Context(), map[string]string{"alice": "keys.yaml", "bob": "other.yaml", "charlie": "keys.yaml"}, nil)
 	records := len(b.store.Records())
-	a := b.one(t.Context(), "alice", "run.yaml", nil)
+	a := b.runParty(t.Context(), "alice", "run.yaml", nil)
 	if !party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "kappa is 80 here and 100 at bob") {
 		t.Errorf("verdict %s: %v", party.VerdictOf(a.err), a.err)
 	}
@@ -114,9 +114,9 @@ func TestReplayThatDisagrees(t *testing.T) {
 }
 
 // lossyLog simulates a log that has lost the parts of round 2 of the key generation.
-type lossy struct{ bus.Log }
+type lossyLog struct{ bus.Log }
 
-func (l lossy) Get(ctx context.Context, subject string) ([]byte, error) {
+func (l lossyLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	if strings.Contains(subject, ".keygen.2.") {
 		return nil, bus.ErrNone
 	}
@@ -125,21 +125,21 @@ func (l lossy) Get(ctx context.Context, subject string) ([]byte, error) {
 
 // Missing key generation records cause an error, but must not permanently end the propagation that
 // needs the key.
-func TestReplayOfALogWithAHole(t *testing.T) {
+func TestReplayWithMissingParts(t *testing.T) {
 	b := newBanksWithKey(t)
 	m, err := b.open(t.Context(), "alice", "run.yaml", Hooks{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	m.PartTimeout = time.Millisecond
-	_, err = m.KeyShare(t.Context(), lossy{b.store.Open(nil)}, "keys")
+	_, err = m.KeyShare(t.Context(), lossyLog{b.store.Open(nil)}, "keys")
 	if party.VerdictOf(err).Ended() || err == nil || !strings.Contains(err.Error(), "whether the servers have lost data") {
 		t.Errorf("verdict %s: %v", party.VerdictOf(err), err)
 	}
 }
 
 // An I/O error from the log stops the party, but leaves the session resumable.
-func TestPartyTroubleWithTheLog(t *testing.T) {
+func TestLogErrorsDoNotEndSession(t *testing.T) {
 	for _, trouble := range []error{errFull, context.DeadlineExceeded} {
 		for _, op := range []mem.Op{mem.Append, mem.Get, mem.Deliver} {
 			b := newBanks(t)
@@ -149,7 +149,7 @@ func TestPartyTroubleWithTheLog(t *testing.T) {
 				}
 				return nil
 			}
-			if a := b.one(t.Context(), "alice", "keys.yaml", nil); party.VerdictOf(a.err).Ended() || !errors.Is(a.err, trouble) {
+			if a := b.runParty(t.Context(), "alice", "keys.yaml", nil); party.VerdictOf(a.err).Ended() || !errors.Is(a.err, trouble) {
 				t.Errorf("%s: verdict %s: %v", op, party.VerdictOf(a.err), a.err)
 			}
 		}
@@ -161,7 +161,7 @@ func TestPartyTroubleWithTheLog(t *testing.T) {
 func TestPartyThatStartsTooLate(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
-	a := b.one(t.Context(), "alice", "late.yaml", func(r *run) { r.start = time.Now() })
+	a := b.runParty(t.Context(), "alice", "late.yaml", func(r *run) { r.start = time.Now() })
 	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, node.ErrLate) || !strings.Contains(a.err.Error(), "use a new session id and a later deadline") {
 		t.Errorf("verdict %s: %v", party.VerdictOf(a.err), a.err)
 	}
@@ -174,7 +174,7 @@ func TestPartyThatStartsTooLate(t *testing.T) {
 func TestPause(t *testing.T) {
 	b := newBanks(t)
 	ctx, cancel := context.WithCancelCause(t.Context())
-	a := b.one(ctx, "alice", "keys.yaml", func(*run) { go cancel(errors.New("interrupt signal received")) })
+	a := b.runParty(ctx, "alice", "keys.yaml", func(*run) { go cancel(errors.New("interrupt signal received")) })
 	const want = "interrupted in round 0 (agree) of keys (interrupt signal received); run the same command to resume"
 	if !errors.As(a.err, new(*Paused)) || a.err.Error() != want {
 		t.Errorf("%v, want %s", a.err, want)

@@ -87,7 +87,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 	}
 }
 
-func TestDoubtfulFieldsGetAWarning(t *testing.T) {
+func TestQuestionableFieldsCauseWarnings(t *testing.T) {
 	t.Parallel()
 	s := startPlayers(t)
 	for want, change := range map[string]func(*riskprop.Party){

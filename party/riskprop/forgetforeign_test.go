@@ -29,7 +29,7 @@ var (
 
 // addForeignEntry creates a random user file, symlink or folder under root and returns the new
 // paths. It returns nil if the chosen path is taken or reserved.
-func scatter(t *testing.T, random *rand.Rand, root string) []string {
+func addForeignEntry(t *testing.T, random *rand.Rand, root string) []string {
 	pick := func(from []string) string { return from[random.IntN(len(from))] }
 	place, name := pick(likelyPlaces), pick(slices.Concat(likelyNames, reservedNames))
 	made := []string{path.Join(place, name)}
@@ -74,7 +74,7 @@ func TestForgetLeavesForeignFiles(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var foreign []string
 		for range 25 {
-			foreign = append(foreign, scatter(t, random, c.State)...)
+			foreign = append(foreign, addForeignEntry(t, random, c.State)...)
 		}
 		for call := range 2 { // the second call runs after the folders' metadata files are gone
 			e, err := Forget(c, months, false)

@@ -26,7 +26,7 @@ func TestPartyWithDataOfLastMonth(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), " for 2026-11: replace them with the files for 2026-12") {
 		t.Errorf("%v", err)
 	}
-	b.data(t, "alice", "acc-a1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+	b.writeData(t, "alice", "acc-a1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
 	if err := b.prepared(t, "december.yaml").checkFresh(); err != nil {
 		t.Error(err)
 	}
@@ -67,15 +67,15 @@ func (c *countedData) Read(rules ledger.Rules, bank string, banks []string) (*le
 // After the initial load, producing the results reads the data once more. checkFresh rereads them
 // only if an earlier run used the other protocol version for a different month, and the payment
 // dates do not rule that month out.
-func TestReadingsAfterTheFirst(t *testing.T) {
+func TestDataRereadCount(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,date\n"
 	const row = "acc-a1,alice,acc-b1,bob,10,"
 	const accounts = "acc-a1,0.5\nnl91 abna 0417 1643 00,0\n" // the protocol versions normalize IBANs differently
 	b := newBanksWithKey(t)
-	b.data(t, "alice", accounts, header+row)
+	b.writeData(t, "alice", accounts, header+row)
 	b.edit(t, "run.yaml", "run.yaml", "covers: 2026-10")
 	counted := func(r *run) { r.data = &countedData{Data: r.data} }
-	for name, a := range b.take(t, t.Context(), b.together("run.yaml"), counted) {
+	for name, a := range b.runParties(t, t.Context(), b.forAll("run.yaml"), counted) {
 		if n := a.run.data.(*countedData).readings; a.err != nil || n != 1 {
 			t.Errorf("%s: %d readings for the results, %v", name, n, a.err)
 		}
@@ -84,7 +84,7 @@ func TestReadingsAfterTheFirst(t *testing.T) {
 		covers, date string
 		readings     int
 	}{{"2026-10", "", 0}, {"2026-11", "2026-11-03", 0}, {"2026-11", "", 1}} {
-		b.data(t, "alice", accounts, header+row+c.date)
+		b.writeData(t, "alice", accounts, header+row+c.date)
 		b.write(t, "next.yaml", "version: 2\nkind: propagate\nsession: next\nkey_session: keys\nperiods: 1\n"+
 			"delta: [0.5]\ncovers: "+c.covers+"\n")
 		r := b.prepared(t, "next.yaml")

@@ -26,13 +26,13 @@ func TestRunKeepsItsHubLimit(t *testing.T) {
 				}
 				return nil
 			}
-			b.one(t.Context(), "bob", "run.yaml", nil)
+			b.runParty(t.Context(), "bob", "run.yaml", nil)
 			b.hook = nil
 		},
 		"after the first head": func(b *banks) {
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
-			b.one(ctx, "bob", "run.yaml", func(r *run) {
+			b.runParty(ctx, "bob", "run.yaml", func(r *run) {
 				r.trace.Observe = func(e node.Event) {
 					if e.Kind == node.Sent {
 						stop()

@@ -159,7 +159,7 @@ func TestLocalWarnsOfUnmatchedPayments(t *testing.T) {
 
 // Comparing two otherwise identical months, one with a bank and one without, reveals that bank's
 // contribution to a score.
-func TestTwoMonthsShowAnAbsentBanksPart(t *testing.T) {
+func TestTwoMonthsRevealAbsentBanksContribution(t *testing.T) {
 	bank := func(id string, score float64, payments ...riskprop.Payment) riskprop.Data {
 		return riskprop.Records{Accounts: []riskprop.Account{{ID: id, Score: score}}, Payments: payments}
 	}

@@ -46,7 +46,7 @@ func TestCheckClock(t *testing.T) {
 	})
 }
 
-func TestLeapOfTheClockBeginsNoHeartbeats(t *testing.T) {
+func TestClockJumpDoesNotStartHeartbeats(t *testing.T) {
 	const day = 24 * 60 * 60
 	now := time.Now().Unix()
 	for from, want := range map[int64]bool{now + day: false, 0: true} {

@@ -41,7 +41,7 @@ func (b *banks) stopIn(t *testing.T, file, name string) int {
 			reached.Store(e.Round, true)
 		}
 	}
-	for member, a := range b.take(t, t.Context(), b.together(file), func(r *run) { r.trace.Observe = observe }) {
+	for member, a := range b.runParties(t, t.Context(), b.forAll(file), func(r *run) { r.trace.Observe = observe }) {
 		if !errors.Is(a.err, stop) {
 			t.Fatalf("%s in %s: %v", member, name, a.err)
 		}
@@ -74,7 +74,7 @@ func (b *banks) status(t *testing.T) session.Status {
 
 // TestOwnKeyResumesUnlessRolledBack stops all parties in one round of each phase. A party must
 // write nothing if the log is then rolled back, and must resume if it is intact.
-func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
+func TestOwnKeyResumesUnlessRolledBack(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
 	for _, name := range []string{"prove", "scores.0.0", "add.3", "flags.3", "release"} {
@@ -89,7 +89,7 @@ func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 		whole := b.store
 		b.rollBack(t, round-1)
 		before := len(b.store.Records())
-		a := b.one(t.Context(), "alice", "run.yaml", func(r *run) { r.rollbackTimeout = 1 })
+		a := b.runParty(t.Context(), "alice", "run.yaml", func(r *run) { r.rollbackTimeout = 1 })
 		if !errors.Is(a.err, party.ErrSplit) || len(b.store.Records()) != before {
 			t.Errorf("%s: %d records were written after a rollback: %v", name, len(b.store.Records())-before, a.err)
 		}
@@ -118,7 +118,7 @@ func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
 		b.write(t, "second.yaml", strings.Replace(testAlerts, "session: run", "session: second", 1))
 		b.stopIn(t, "run.yaml", name)
 		b.remove(t, "*.sent") // leave the log as the only evidence of the run
-		b.one(t.Context(), "bob", "run.yaml", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
+		b.runParty(t.Context(), "bob", "run.yaml", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
 		if s := b.status(t); s.EndedBy != "bob" || s.Code != schema.AbortDeadline {
 			t.Fatalf("%s: the session is %s, with the code %q", name, s.State, s.Code)
 		}
@@ -129,9 +129,9 @@ func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
 }
 
 // garblingRound corrupts the encrypted scores sent to bob, so that one decrypts to a random number.
-type garbling struct{ party.Round }
+type garblingRound struct{ party.Round }
 
-func (r garbling) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+func (r garblingRound) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		for chunk, err := range r.Round.Send(s) {
 			if r.Plan().Phase == propagate.Encryption && chunk.To == 1 {
@@ -144,9 +144,9 @@ func (r garbling) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-func (r garbling) Next(in party.Inbox) (party.Round, error) {
+func (r garblingRound) Next(in party.Inbox) (party.Round, error) {
 	next, err := r.Round.Next(in)
-	return garbling{next}, err
+	return garblingRound{next}, err
 }
 
 // An out-of-range score fails only the bank that receives it. The log still shows a successful
@@ -164,13 +164,13 @@ func TestOwnKeyKeepsRangeErrorsLocal(t *testing.T) {
 		t.Fatal(err)
 	}
 	named := party.Session{Proto: schema.Propagate, ID: "run", Roster: alice.roster()}
-	machine, err := party.NewMachine(named, alice.identity, setup.Input(), garbling{first})
+	machine, err := party.NewMachine(named, alice.identity, setup.Input(), garblingRound{first})
 	if err != nil {
 		t.Fatal(err)
 	}
 	lied := make(chan error)
 	go func() { lied <- alice.runNode(t.Context(), log, machine) }()
-	ended := b.take(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil)
+	ended := b.runParties(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil)
 	if err := <-lied; err != nil {
 		t.Fatal(err)
 	}

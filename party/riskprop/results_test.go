@@ -40,7 +40,7 @@ func TestDataThatChangeInASession(t *testing.T) {
 			b.write(t, "bob/accounts.csv", "id,risk_score\nacc-b1,0.5\n")
 		}
 	}
-	ended := b.take(t, t.Context(), b.together("run.yaml"), changeBob)
+	ended := b.runParties(t, t.Context(), b.forAll("run.yaml"), changeBob)
 	if bob := ended["bob"].run.outcome; bob.Verdict != party.VerdictFailed || bob.Scores != "" {
 		t.Errorf("%+v", bob)
 	}
@@ -51,13 +51,13 @@ func TestDataThatChangeInASession(t *testing.T) {
 	}
 
 	b.write(t, "bob/accounts.csv", accounts)
-	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err != nil {
+	if a := b.runParty(t.Context(), "bob", "run.yaml", nil); a.err != nil {
 		t.Fatal(a.err)
 	}
 	b.wantFiles(t, "scores-bob/run", completeResult...)
 
 	complete := b.read(t, "scores-bob/run/scores.csv")
-	a := b.one(t.Context(), "bob", "run.yaml", changeBob)
+	a := b.runParty(t.Context(), "bob", "run.yaml", changeBob)
 	if a.err == nil || b.read(t, "scores-bob/run/scores.csv") != complete {
 		t.Errorf("a rerun has succeeded, or replaced the complete scores: %v", a.err)
 	}
@@ -89,7 +89,7 @@ func TestReportWithoutItsInputs(t *testing.T) {
 		b := newMonths(t)
 		intact := b.read(t, file)
 		b.write(t, file, "acc-a1\n")
-		alice := b.take(t, t.Context(), b.together("november.yaml"), nil)["alice"]
+		alice := b.runParties(t, t.Context(), b.forAll("november.yaml"), nil)["alice"]
 		outcome := alice.run.outcome
 		if outcome.Verdict != party.VerdictFailed || strings.Contains(alice.out+outcome.Reason, "acc-a1") {
 			t.Errorf("%s: %v\n%s", file, alice.err, alice.out)
@@ -101,14 +101,14 @@ func TestReportWithoutItsInputs(t *testing.T) {
 		b.wantFiles(t, folder, written...)
 
 		b.write(t, file, intact)
-		if a := b.one(t.Context(), "alice", "november.yaml", nil); a.err != nil {
+		if a := b.runParty(t.Context(), "alice", "november.yaml", nil); a.err != nil {
 			t.Fatal(a.err)
 		}
 		b.wantFiles(t, folder, completeResult...)
 
 		cases := b.read(t, folder+"/cases.csv")
 		b.write(t, file, "acc-a1\n")
-		a := b.one(t.Context(), "alice", "november.yaml", nil)
+		a := b.runParty(t.Context(), "alice", "november.yaml", nil)
 		if a.err == nil || b.read(t, folder+"/cases.csv") != cases {
 			t.Errorf("%s: a rerun has succeeded, or replaced the complete cases: %v", file, a.err)
 		}
@@ -124,7 +124,7 @@ func TestLinkToMissingLabels(t *testing.T) {
 	}
 	const file = "scores-alice/run-2026-10/cases.csv"
 	cases := b.read(t, file)
-	if a := b.one(t.Context(), "alice", "october.yaml", nil); a.err == nil || b.read(t, file) != cases {
+	if a := b.runParty(t.Context(), "alice", "october.yaml", nil); a.err == nil || b.read(t, file) != cases {
 		t.Errorf("a rerun has succeeded, or replaced the complete cases: %v", a.err)
 	}
 }

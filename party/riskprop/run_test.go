@@ -69,9 +69,9 @@ func newBanks(t *testing.T) *banks {
 	b.write(t, "run.yaml", testPropagate)
 	const columns = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	const ab, bc = "acc-a1,alice,acc-b1,bob,10\n", "acc-b1,bob,acc-c1,charlie,20\n"
-	b.data(t, "alice", "acc-a1,0.875204619537\n", columns+ab)
-	b.data(t, "bob", "acc-b1,0.062590817263\n", columns+ab+bc)
-	b.data(t, "charlie", "acc-c1,0.312574839201\n", columns+bc)
+	b.writeData(t, "alice", "acc-a1,0.875204619537\n", columns+ab)
+	b.writeData(t, "bob", "acc-b1,0.062590817263\n", columns+ab+bc)
+	b.writeData(t, "charlie", "acc-c1,0.312574839201\n", columns+bc)
 	return b
 }
 
@@ -144,7 +144,7 @@ func (b *banks) read(t *testing.T, name string) string {
 	return string(text)
 }
 
-func (b *banks) data(t *testing.T, bank, accounts, transactions string) {
+func (b *banks) writeData(t *testing.T, bank, accounts, transactions string) {
 	t.Helper()
 	b.write(t, bank+"/accounts.csv", "id,risk_score\n"+accounts)
 	b.write(t, bank+"/transactions.csv", transactions)
@@ -169,14 +169,14 @@ type attempt struct {
 
 // runParties runs members concurrently and waits for their results. sessions maps each member's
 // name to its session file.
-func (b *banks) take(t *testing.T, ctx context.Context, sessions map[string]string, change func(*run)) map[string]attempt {
+func (b *banks) runParties(t *testing.T, ctx context.Context, sessions map[string]string, change func(*run)) map[string]attempt {
 	t.Helper()
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	ended := make(map[string]attempt)
 	for name, session := range sessions {
 		all.Go(func() {
-			a := b.one(ctx, name, session, change)
+			a := b.runParty(ctx, name, session, change)
 			mu.Lock()
 			defer mu.Unlock()
 			ended[name] = a
@@ -202,7 +202,7 @@ func (b *banks) open(ctx context.Context, name, session string, hooks Hooks) (*r
 	return p.open(ctx)
 }
 
-func (b *banks) one(ctx context.Context, name, session string, change func(*run)) attempt {
+func (b *banks) runParty(ctx context.Context, name, session string, change func(*run)) attempt {
 	var out bytes.Buffer
 	run, err := b.open(ctx, name, session, recording(&out))
 	if err != nil {
@@ -222,7 +222,7 @@ func (b *banks) one(ctx context.Context, name, session string, change func(*run)
 }
 
 // forAll returns a map that assigns the same session file to every member.
-func (b *banks) together(session string) map[string]string {
+func (b *banks) forAll(session string) map[string]string {
 	sessions := make(map[string]string)
 	for _, name := range b.names {
 		sessions[name] = session
@@ -233,7 +233,7 @@ func (b *banks) together(session string) map[string]string {
 // succeed runs session at every member and fails the test on any error.
 func (b *banks) succeed(t *testing.T, session string) map[string]attempt {
 	t.Helper()
-	ended := b.take(t, t.Context(), b.together(session), nil)
+	ended := b.runParties(t, t.Context(), b.forAll(session), nil)
 	for name, a := range ended {
 		if a.err != nil {
 			t.Fatalf("%s: %v", name, a.err)
@@ -246,14 +246,14 @@ func (b *banks) succeed(t *testing.T, session string) map[string]attempt {
 // output, including debug logs, must not contain account ids, scores, seeds or key shares.
 func TestPartyFromKeyToScores(t *testing.T) {
 	b := newBanks(t)
-	said := ""
+	output := ""
 	for _, a := range b.succeed(t, "keys.yaml") {
-		said += a.out
+		output += a.out
 	}
 	ended := b.succeed(t, "run.yaml")
 	secrets := []string{"acc-a1", "acc-b1", "acc-c1", "0.875204619537", "0.062590817263", "0.312574839201"}
 	for name, a := range ended {
-		said += a.out
+		output += a.out
 		path := b.path("scores-" + name + "/run/scores.csv")
 		scores, err := os.ReadFile(path)
 		if err != nil {
@@ -282,12 +282,12 @@ func TestPartyFromKeyToScores(t *testing.T) {
 		}
 	}
 	for _, secret := range secrets {
-		if len(secret) < 5 || strings.Contains(said, secret) {
+		if len(secret) < 5 || strings.Contains(output, secret) {
 			t.Errorf("%q was printed or logged", secret)
 		}
 	}
 	for _, want := range []string{`"message":"round complete"`, `"party":"alice"`, `"session":"run"`, `"protocol":"propagate"`, `"name":"scores.0.1"`, `"phase":"scores"`, "Wrote the scores of 1 account to"} {
-		if !strings.Contains(said, want) {
+		if !strings.Contains(output, want) {
 			t.Errorf("nothing printed or logged holds %s", want)
 		}
 	}
@@ -298,8 +298,8 @@ func TestPartyFromKeyToScores(t *testing.T) {
 func TestPartyWithDataOfAnotherMonth(t *testing.T) {
 	b := newBanksWithKey(t)
 	const columns = "id_source,bank_source,id_destination,bank_destination,amount\n"
-	b.data(t, "alice", "acc-a1,0.8\n", columns)
-	b.data(t, "charlie", "acc-c1,0.3\n", columns+"acc-b9,bob,acc-c1,charlie,20\n")
+	b.writeData(t, "alice", "acc-a1,0.8\n", columns)
+	b.writeData(t, "charlie", "acc-c1,0.3\n", columns+"acc-b9,bob,acc-c1,charlie,20\n")
 	ended := b.succeed(t, "run.yaml")
 	for name, want := range map[string]string{"alice": "no usable transactions in ", "bob": "no transactions with charlie matched", "charlie": "no transactions with bob matched"} {
 		if out := ended[name].out; !strings.Contains(out, want) {
@@ -315,8 +315,8 @@ func TestPartyOfProtocol4WithAmountsInCents(t *testing.T) {
 		accounts += id + ",0.5\n"
 		rows += id + ",bob,c1,charlie,20\n"
 	}
-	b.data(t, "bob", accounts, rows)
-	b.data(t, "charlie", "c1,0.3\n", strings.ReplaceAll(rows, ",20", ",2000"))
+	b.writeData(t, "bob", accounts, rows)
+	b.writeData(t, "charlie", "c1,0.3\n", strings.ReplaceAll(rows, ",20", ",2000"))
 	for name, a := range b.succeed(t, "run.yaml") {
 		if strings.Contains(a.out, "currency") != (name != "alice") {
 			t.Errorf("%s: %s", name, a.out)
@@ -325,9 +325,9 @@ func TestPartyOfProtocol4WithAmountsInCents(t *testing.T) {
 }
 
 // A party that cannot write its scores explains how to recover them, and a rerun succeeds.
-func TestPartyWithoutRoomForItsScores(t *testing.T) {
+func TestPartyCannotWriteScores(t *testing.T) {
 	b := newBanksWithKey(t)
-	ended := b.take(t, t.Context(), b.together("run.yaml"), func(r *run) {
+	ended := b.runParties(t, t.Context(), b.forAll("run.yaml"), func(r *run) {
 		if r.Config.Name == "bob" {
 			r.output.Dir = b.path("bob.yaml") // not a folder
 		}
@@ -335,7 +335,7 @@ func TestPartyWithoutRoomForItsScores(t *testing.T) {
 	if err := ended["bob"].err; err == nil || party.VerdictOf(err).Ended() || !strings.Contains(err.Error(), "run the command again to recover the scores from the log") {
 		t.Errorf("%v", err)
 	}
-	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err != nil || a.run.outcome.Accounts != 1 {
+	if a := b.runParty(t.Context(), "bob", "run.yaml", nil); a.err != nil || a.run.outcome.Accounts != 1 {
 		t.Errorf("%v", a.err)
 	}
 }
@@ -361,8 +361,8 @@ func TestPartyWithChangedData(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.succeed(t, "run.yaml")
 	records := len(b.store.Records())
-	b.data(t, "bob", "acc-b1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
-	a := b.one(t.Context(), "bob", "run.yaml", nil)
+	b.writeData(t, "bob", "acc-b1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+	a := b.runParty(t.Context(), "bob", "run.yaml", nil)
 	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, party.ErrInput) || !strings.Contains(a.err.Error(), "the data of bob changed after") {
 		t.Errorf("%v", a.err)
 	}
@@ -373,12 +373,12 @@ func TestPartyWithChangedData(t *testing.T) {
 
 // If one member's session file differs, the session ends for everyone, with errors that identify
 // the field and the disagreeing member.
-func TestPartyThatDisagrees(t *testing.T) {
+func TestPartyManifestMismatch(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "other.yaml", "mismatch: fail\ndeadline: 2099-01-01T00:00:00Z")
-	sessions := b.together("run.yaml")
+	sessions := b.forAll("run.yaml")
 	sessions["charlie"] = "other.yaml"
-	for name, a := range b.take(t, t.Context(), sessions, nil) {
+	for name, a := range b.runParties(t, t.Context(), sessions, nil) {
 		if !party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "mismatch is ") {
 			t.Errorf("%s: %v", name, a.err)
 		}
@@ -413,8 +413,8 @@ func TestPartyAfterTheDeadline(t *testing.T) {
 	b := newBanks(t)
 	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
 	clock := clockFrom(t, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
-	ended := b.take(t, t.Context(), map[string]string{"alice": "late.yaml", "bob": "late.yaml"}, clock)
-	ended["charlie"] = b.one(t.Context(), "charlie", "late.yaml", nil)
+	ended := b.runParties(t, t.Context(), map[string]string{"alice": "late.yaml", "bob": "late.yaml"}, clock)
+	ended["charlie"] = b.runParty(t.Context(), "charlie", "late.yaml", nil)
 	for name, a := range ended {
 		if !party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "the deadline 2026-01-01T00:00:00Z has passed in round 0 (agree), waiting for") {
 			t.Errorf("%s: %v", name, a.err)
@@ -427,7 +427,7 @@ func TestPartyInterrupted(t *testing.T) {
 	b := newBanks(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancelled := func(r *run) { go cancel() }
-	a := b.one(ctx, "alice", "keys.yaml", cancelled)
+	a := b.runParty(ctx, "alice", "keys.yaml", cancelled)
 	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "); run the same command to resume") {
 		t.Errorf("%v", a.err)
 	}
@@ -438,17 +438,17 @@ func TestPartyInterrupted(t *testing.T) {
 // not take part in it.
 func TestPartyWithoutAKey(t *testing.T) {
 	b := newBanks(t)
-	a := b.one(t.Context(), "alice", "run.yaml", nil)
+	a := b.runParty(t.Context(), "alice", "run.yaml", nil)
 	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice has not completed key generation keys on the log") {
 		t.Errorf("%v", a.err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	began := b.one(ctx, "alice", "keys.yaml", func(r *run) { go cancel() })
+	began := b.runParty(ctx, "alice", "keys.yaml", func(r *run) { go cancel() })
 	if !errors.Is(began.err, context.Canceled) {
 		t.Fatal(began.err)
 	}
 	records := len(b.store.Records())
-	if a = b.one(t.Context(), "alice", "run.yaml", nil); !strings.Contains(a.err.Error(), "key generation keys") {
+	if a = b.runParty(t.Context(), "alice", "run.yaml", nil); !strings.Contains(a.err.Error(), "key generation keys") {
 		t.Errorf("with a key generation under way: %v", a.err)
 	}
 	if len(b.store.Records()) != records {
@@ -468,7 +468,7 @@ func TestPartyWithABackup(t *testing.T) {
 			t.Fatal(err)
 		}
 		shares[name] = share
-		b.keep(t, name, "keys", share)
+		b.saveShare(t, name, "keys", share)
 	}
 	b.store = mem.NewStore()
 	b.succeed(t, "run.yaml")
@@ -477,23 +477,23 @@ func TestPartyWithABackup(t *testing.T) {
 	if err := os.RemoveAll(b.path("keys-bob")); err != nil {
 		t.Fatal(err)
 	}
-	b.keep(t, "bob", "keys", shares["alice"])
-	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), "is the share of alice, not of bob") {
+	b.saveShare(t, "bob", "keys", shares["alice"])
+	if a := b.runParty(t.Context(), "bob", "run.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), "is the share of alice, not of bob") {
 		t.Errorf("%v", a.err)
 	}
-	b.keep(t, "charlie", "moved", shares["charlie"])
+	b.saveShare(t, "charlie", "moved", shares["charlie"])
 	text, err := os.ReadFile(b.path("run.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	b.write(t, "moved.yaml", strings.Replace(string(text), "key_session: keys", "key_session: moved", 1))
-	if a := b.one(t.Context(), "charlie", "moved.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), "is a share of the session keys, not of moved") {
+	if a := b.runParty(t.Context(), "charlie", "moved.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), "is a share of the session keys, not of moved") {
 		t.Errorf("%v", a.err)
 	}
 }
 
 // saveShare writes an encrypted backup of share to the named member's keys folder.
-func (b *banks) keep(t *testing.T, name, session string, share config.KeyShare) {
+func (b *banks) saveShare(t *testing.T, name, session string, share config.KeyShare) {
 	t.Helper()
 	if err := os.MkdirAll(b.path("keys-"+name), 0o700); err != nil {
 		t.Fatal(err)
@@ -536,7 +536,7 @@ func TestPartyRefusesFiles(t *testing.T) {
 	} {
 		b := newBanks(t)
 		c.change(t, b)
-		if a := b.one(t.Context(), "alice", "keys.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), c.want) {
+		if a := b.runParty(t.Context(), "alice", "keys.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, a.err, c.want)
 		}
 		if len(b.store.Records()) != 0 {

@@ -35,15 +35,15 @@ func TestLimitedRuns(t *testing.T) {
 	one, two := session("one", "Q4"), session("two", "Q4")
 	b.succeed(t, one)
 	b.edit(t, session("failed", "Q4"), "differs.yaml", "mismatch: fail")
-	files := b.together("failed.yaml")
+	files := b.forAll("failed.yaml")
 	files["charlie"] = "differs.yaml" // fails before sending scores, so it is not counted as a run
-	for name, a := range b.take(t, t.Context(), files, nil) {
+	for name, a := range b.runParties(t, t.Context(), files, nil) {
 		if a.err == nil {
 			t.Errorf("%s has scores of a session that failed", name)
 		}
 	}
 	b.succeed(t, two)
-	for name, a := range b.take(t, t.Context(), b.together(session("three", "Q4")), nil) {
+	for name, a := range b.runParties(t, t.Context(), b.forAll(session("three", "Q4")), nil) {
 		const want = "three covers Q4, as one, two did, and max_runs is 2: each further run reveals more about other banks' scores"
 		if a.err == nil || !strings.HasPrefix(a.err.Error(), want) || !strings.Contains(a.err.Error(), "max_runs: 3") {
 			t.Errorf("%s: %v", name, a.err)
@@ -55,7 +55,7 @@ func TestLimitedRuns(t *testing.T) {
 
 // A session in progress counts towards max_runs even before it sends scores. Otherwise, any number
 // of sessions could be started concurrently.
-func TestRunsThatGoOn(t *testing.T) {
+func TestUnfinishedRunsCountTowardsLimit(t *testing.T) {
 	b := newBanksWithKey(t)
 	text, err := os.ReadFile(b.path("run.yaml"))
 	if err != nil {
@@ -66,8 +66,8 @@ func TestRunsThatGoOn(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	b.take(t, ctx, map[string]string{"alice": "begun.yaml", "bob": "begun.yaml"}, nil) // they wait for charlie
-	a := b.one(t.Context(), "alice", "other.yaml", nil)
+	b.runParties(t, ctx, map[string]string{"alice": "begun.yaml", "bob": "begun.yaml"}, nil) // they wait for charlie
+	a := b.runParty(t.Context(), "alice", "other.yaml", nil)
 	if a.err == nil || !strings.Contains(a.err.Error(), "other covers Q4, as begun did, and max_runs is 1") {
 		t.Errorf("%v", a.err)
 	}
@@ -76,7 +76,7 @@ func TestRunsThatGoOn(t *testing.T) {
 
 // limitedSession writes a session file with max_runs set to 1, appends more, and returns the file
 // name.
-func (b *banks) once(t *testing.T, id, more string) string {
+func (b *banks) limitedSession(t *testing.T, id, more string) string {
 	t.Helper()
 	b.write(t, id+".yaml", strings.Replace(testPropagate, "session: run", "session: "+id, 1)+
 		"covers: Q4\nmax_runs: 1\n"+more)
@@ -95,7 +95,7 @@ func (b *banks) interrupt(t *testing.T, session, filter string) {
 		}
 		return nil
 	}
-	for name, a := range b.take(t, t.Context(), b.together(session), nil) {
+	for name, a := range b.runParties(t, t.Context(), b.forAll(session), nil) {
 		if !errors.Is(a.err, cut) {
 			t.Fatalf("%s: %v", name, a.err)
 		}
@@ -141,17 +141,17 @@ func TestRunsCountOnceScoresAreSent(t *testing.T) {
 		"2.*.*.*":      true,
 	} {
 		b := newBanksWithKey(t)
-		first := b.once(t, "first", "deadline: 2099-01-01T00:00:00Z\n")
+		first := b.limitedSession(t, "first", "deadline: 2099-01-01T00:00:00Z\n")
 		b.interrupt(t, first, "risk.first.propagate."+cut)
-		bob := b.one(t.Context(), "bob", first, clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
+		bob := b.runParty(t.Context(), "bob", first, clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
 		if !party.VerdictOf(bob.err).Ended() {
 			t.Fatalf("cut at %s, bob has not aborted: %v", cut, bob.err)
 		}
-		if b.admits(t, b.once(t, "second", ""), nil) == sent {
+		if b.admits(t, b.limitedSession(t, "second", ""), nil) == sent {
 			t.Errorf("cut at %s, another session is admitted: %t", cut, sent)
 		}
 		records := len(b.store.Records())
-		alice := b.one(t.Context(), "alice", first, nil)
+		alice := b.runParty(t.Context(), "alice", first, nil)
 		if party.VerdictOf(alice.err) != party.VerdictAborted || len(b.store.Records()) != records {
 			t.Errorf("cut at %s, alice goes on after the abort: %v", cut, alice.err)
 		}
@@ -162,7 +162,7 @@ func TestRunsCountOnceScoresAreSent(t *testing.T) {
 // resume once another session has taken its place.
 func TestRunsThatExpire(t *testing.T) {
 	b := newBanksWithKey(t)
-	first, second := b.once(t, "first", "deadline: 2020-01-01T00:00:00Z\n"), b.once(t, "second", "")
+	first, second := b.limitedSession(t, "first", "deadline: 2020-01-01T00:00:00Z\n"), b.limitedSession(t, "second", "")
 	b.interrupt(t, first, "risk.first.propagate.1.*.*.*")
 	if b.admits(t, second, logClock(2019)) {
 		t.Error("the deadline counts as passed, though the log's clock is before it")
@@ -200,7 +200,7 @@ func TestDryRunAsksTheLogsClock(t *testing.T) {
 func TestRunsOfAnEarlierRoster(t *testing.T) {
 	for cut, sent := range map[string]bool{"1.*.*.*": false, "1.all.*.head": true, "4.*.*.*": true} {
 		b := newBanksWithKey(t)
-		b.interrupt(t, b.once(t, "first", ""), "risk.first.propagate."+cut)
+		b.interrupt(t, b.limitedSession(t, "first", ""), "risk.first.propagate."+cut)
 		b.replaceBob(t)
 		b.write(t, "keys.yaml", strings.Replace(testKeygen, "session: keys", "session: keys2", 1))
 		b.succeed(t, "keys.yaml")
@@ -239,10 +239,10 @@ func (b *banks) replaceBob(t *testing.T) {
 
 // A bank is told when transactions that it would include are excluded because a peer lists them
 // with a kind in leave_out.
-func TestKindsOfAnotherBank(t *testing.T) {
+func TestTransactionsExcludedByPeerAreReported(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "wages.yaml", "leave_out: [wages]\nmismatch: fail")
-	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount,kind\nacc-b1,bob,acc-c1,charlie,20,wages\n")
+	b.writeData(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount,kind\nacc-b1,bob,acc-c1,charlie,20,wages\n")
 	const want = "Transactions with charlie excluded because one of the two banks lists them with a kind in leave_out: 1"
 	if bob := b.succeed(t, "wages.yaml")["bob"]; !strings.Contains(bob.out, want) {
 		t.Errorf("%s", bob.out)
@@ -252,7 +252,7 @@ func TestKindsOfAnotherBank(t *testing.T) {
 // Income that the paying bank has not confirmed is recorded in run.json.
 func TestDroppedIncome(t *testing.T) {
 	b := newBanksWithKey(t)
-	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-b1,bob,acc-c1,charlie,21\n")
+	b.writeData(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-b1,bob,acc-c1,charlie,21\n")
 	b.succeed(t, "run.yaml")
 	text, err := os.ReadFile(b.path("scores-charlie/run/run.json"))
 	if err != nil || !strings.Contains(string(text), "income_not_agreed") {
@@ -278,7 +278,7 @@ func TestRunsOnADamagedLog(t *testing.T) {
 		return nil
 	}
 	before := len(b.store.Records())
-	for name, a := range b.take(t, t.Context(), b.together("again.yaml"), nil) {
+	for name, a := range b.runParties(t, t.Context(), b.forAll("again.yaml"), nil) {
 		if a.err == nil || len(b.store.Records()) != before {
 			t.Errorf("%s has begun another session: %v", name, a.err)
 		}
@@ -330,7 +330,7 @@ func TestRollbackIsReportedEarly(t *testing.T) {
 	}
 	warned := errors.New("warned")
 	ctx, cancel := context.WithCancelCause(t.Context())
-	a := b.one(ctx, "alice", "keys.yaml", func(r *run) {
+	a := b.runParty(ctx, "alice", "keys.yaml", func(r *run) {
 		r.Progress = func(e Event) {
 			if e.Kind == Warning && strings.Contains(e.Text, ".watermark") {
 				cancel(warned)

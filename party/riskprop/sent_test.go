@@ -47,7 +47,7 @@ func isOverLimit(err error) bool {
 func TestSentOnceUnderTwoRosters(t *testing.T) {
 	long.Gate(t)
 	b := newBanksWithKey(t)
-	first := b.once(t, "first", "")
+	first := b.limitedSession(t, "first", "")
 	b.interrupt(t, first, "risk.first.propagate.1.*.*.*")
 	b.write(t, "second.yaml", strings.Replace(testAlerts, "session: run", "session: second", 1))
 	waiting, resume := make(chan bool), make(chan bool)
@@ -57,10 +57,10 @@ func TestSentOnceUnderTwoRosters(t *testing.T) {
 		<-resume
 		return nil
 	}
-	go func() { ended <- b.one(t.Context(), "alice", first, func(r *run) { r.guard = wait }) }()
+	go func() { ended <- b.runParty(t.Context(), "alice", first, func(r *run) { r.guard = wait }) }()
 	<-waiting
 	b.replaceBob(t)
-	b.data(t, "dave", "acc-d1,0.4\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+	b.writeData(t, "dave", "acc-d1,0.4\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
 	b.succeed(t, "second.yaml")
 	close(resume)
 	if a := <-ended; !isOverLimit(a.err) || b.count("risk.first.propagate.1.*.*.*") > 0 {
@@ -75,7 +75,7 @@ func TestSentLimitIsInherited(t *testing.T) {
 	long.Gate(t)
 	for _, source := range []string{"record", "result", "log"} {
 		b := newBanksWithKey(t)
-		first := b.once(t, "first", "")
+		first := b.limitedSession(t, "first", "")
 		b.succeed(t, first)
 		if source != "record" {
 			b.remove(t, "*.sent")
@@ -128,7 +128,7 @@ func TestSentClaimsAreExclusive(t *testing.T) {
 // scores. The test stops and restarts alice at each step.
 func TestGuardPrecedesRecordAndScores(t *testing.T) {
 	b := newBanksWithKey(t)
-	first := b.once(t, "first", "")
+	first := b.limitedSession(t, "first", "")
 	stop := errors.New("stop")
 	stopAt := func(step string, want ...string) error {
 		t.Helper()
@@ -138,7 +138,7 @@ func TestGuardPrecedesRecordAndScores(t *testing.T) {
 			return map[string]error{step: stop}[name]
 		}
 		before := len(b.store.Records())
-		a := b.one(t.Context(), "alice", first, func(r *run) {
+		a := b.runParty(t.Context(), "alice", first, func(r *run) {
 			r.guard = func(scores bool) error { return call(fmt.Sprint("guard ", scores)) }
 			r.beforeScores = func() error { return call("sending") }
 		})
@@ -178,7 +178,7 @@ func TestSentUnderFormerKeys(t *testing.T) {
 		b.write(t, "run.yaml", template.Replace(testAlerts))
 		b.write(t, "second.yaml", strings.Replace(b.read(t, "run.yaml"), "run-", "second-", 1))
 		b.stopIn(t, "run.yaml@2026-11", round)
-		bob := b.one(t.Context(), "bob", "run.yaml@2026-11", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
+		bob := b.runParty(t.Context(), "bob", "run.yaml@2026-11", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
 		b.remove(t, "*.sent", "alice.identity")
 
 		old := bob.run.Consortium

@@ -35,7 +35,7 @@ func (b *banks) rollBack(t *testing.T, rounds int) {
 // TestRolledBackLog stops a key generation in its fifth round and rolls the log back. Each party
 // must refuse to write and suggest a remedy, then resume once the log is restored. A party without
 // its watermark file cannot detect the rollback.
-func TestLogThatWasSetBack(t *testing.T) {
+func TestRolledBackLog(t *testing.T) {
 	b := newBanks(t)
 	stop := errors.New("stop")
 	b.hook = func(s mem.Step) error {
@@ -44,8 +44,8 @@ func TestLogThatWasSetBack(t *testing.T) {
 		}
 		return nil
 	}
-	all := b.together("keys.yaml")
-	for name, a := range b.take(t, t.Context(), all, nil) {
+	all := b.forAll("keys.yaml")
+	for name, a := range b.runParties(t, t.Context(), all, nil) {
 		if !errors.Is(a.err, stop) {
 			t.Fatalf("%s: %v", name, a.err)
 		}
@@ -56,7 +56,7 @@ func TestLogThatWasSetBack(t *testing.T) {
 		b.store = whole
 		b.rollBack(t, rounds)
 		before := len(b.store.Records())
-		for name, a := range b.take(t, t.Context(), all, func(r *run) { r.rollbackTimeout = 1 }) {
+		for name, a := range b.runParties(t, t.Context(), all, func(r *run) { r.rollbackTimeout = 1 }) {
 			if !errors.Is(a.err, party.ErrSplit) || !strings.Contains(a.err.Error(), "reveal the key; use a new session id") ||
 				strings.Contains(a.err.Error(), "to resume") {
 				t.Errorf("%d rounds: %s: %v", rounds, name, a.err)
@@ -67,7 +67,7 @@ func TestLogThatWasSetBack(t *testing.T) {
 		}
 	}
 	b.store = whole
-	for name, a := range b.take(t, t.Context(), all, nil) {
+	for name, a := range b.runParties(t, t.Context(), all, nil) {
 		if a.err != nil || !strings.Contains(a.out, "Export the share of "+name+" now (riskprop key export)") {
 			t.Errorf("%s: %v\n%s", name, a.err, a.out)
 		}
@@ -78,7 +78,7 @@ func TestLogThatWasSetBack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, a := range b.take(t, t.Context(), all, nil) {
+	for name, a := range b.runParties(t, t.Context(), all, nil) {
 		if a.err != nil {
 			t.Errorf("%s: %v", name, a.err)
 		}
@@ -86,12 +86,12 @@ func TestLogThatWasSetBack(t *testing.T) {
 }
 
 // laggingLog is a log that appears empty on the first call to Tail.
-type lagging struct {
+type laggingLog struct {
 	bus.Log
 	read bool
 }
 
-func (l *lagging) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
+func (l *laggingLog) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
 	if !l.read {
 		l.read = true
 		return caughtUp()
@@ -100,7 +100,7 @@ func (l *lagging) Tail(ctx context.Context, after uint64, filter string, record 
 }
 
 // If the log is merely lagging, a party keeps reading and finishes the session.
-func TestLogThatSeemsSetBack(t *testing.T) {
+func TestLaggingLogIsNotARollback(t *testing.T) {
 	b := newBanksWithKey(t)
 	for _, name := range b.names {
 		m, err := b.open(t.Context(), name, "keys.yaml", Hooks{})
@@ -111,7 +111,7 @@ func TestLogThatSeemsSetBack(t *testing.T) {
 		if err := r.prepare(); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.runSession(t.Context(), &lagging{Log: b.store.Open(nil)}); err != nil {
+		if err := r.runSession(t.Context(), &laggingLog{Log: b.store.Open(nil)}); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -119,7 +119,7 @@ func TestLogThatSeemsSetBack(t *testing.T) {
 
 // A party refuses to run if its watermark file is damaged, or holds a transcript hash that differs
 // from the log's for the same round.
-func TestOtherTranscript(t *testing.T) {
+func TestMismatchedOrDamagedWatermark(t *testing.T) {
 	b := newBanks(t)
 	for text, want := range map[string]string{
 		"RISK 0 " + strings.Repeat("00", 32) + "\n": "reveal the key; use a new session id",
@@ -127,7 +127,7 @@ func TestOtherTranscript(t *testing.T) {
 		"":            "is damaged, so the session's progress is unknown: use a new session id",
 	} {
 		b.write(t, "alice-keygen-keys.watermark", text)
-		if a := b.one(t.Context(), "alice", "keys.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), want) {
+		if a := b.runParty(t.Context(), "alice", "keys.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), want) {
 			t.Errorf("%q: %v", text, a.err)
 		}
 	}
@@ -138,7 +138,7 @@ func TestOtherTranscript(t *testing.T) {
 
 // A member that switches logs must not continue its earlier sessions on the new log. After
 // switching back, it can recover their results.
-func TestOtherLog(t *testing.T) {
+func TestSessionIsBoundToItsLog(t *testing.T) {
 	b := newBanks(t)
 	ended := b.succeed(t, "keys.yaml")
 	text, err := os.ReadFile(b.path("run.yaml"))
@@ -152,13 +152,13 @@ func TestOtherLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.keep(t, "alice", "keys", share)
+	b.saveShare(t, "alice", "keys", share)
 
 	first := b.store
 	b.store = mem.NewStore()
 	b.edit(t, "alice.yaml", "next.yaml", "log: NEXT")
 	for _, session := range []string{"keys.yaml", "run.yaml"} {
-		a := b.one(t.Context(), "next", session, nil)
+		a := b.runParty(t.Context(), "next", session, nil)
 		if a.err == nil || party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice started keys on the log RISK, but is now configured for the log NEXT") {
 			t.Errorf("%s: %v", session, a.err)
 		}
@@ -168,7 +168,7 @@ func TestOtherLog(t *testing.T) {
 	}
 	b.store = first
 	for _, session := range []string{"keys.yaml", "run.yaml"} {
-		if a := b.one(t.Context(), "alice", session, nil); a.err != nil {
+		if a := b.runParty(t.Context(), "alice", session, nil); a.err != nil {
 			t.Errorf("%s: %v", session, a.err)
 		}
 	}

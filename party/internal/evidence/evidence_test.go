@@ -27,7 +27,7 @@ func write(ctx context.Context, s *testbed.Sessions, log bus.Log, path string) e
 // TestWriteResumes checks that retrying Write after log errors produces the same file as an
 // uninterrupted export. At first the log fails too often for one call to fetch all parts of a large
 // message.
-func TestWriteGoesOn(t *testing.T) {
+func TestWriteResumes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := testbed.NewSessions(t)
 	s.BeginKeys()
@@ -105,7 +105,7 @@ func TestContents(t *testing.T) {
 	}
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestOpenRejectsInvalidFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	consortium := testbed.NewSessions(t).Consortium.Marshal()
 	for want, documents := range map[string][]archive.Document{
@@ -140,7 +140,7 @@ func TestOpenRefuses(t *testing.T) {
 
 // A resumed export must include parts that were signed but not yet published when it was
 // interrupted.
-func TestWithheldLater(t *testing.T) {
+func TestResumedWriteIncludesWithheldParts(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := testbed.NewSessions(t)
 	s.BeginKeys()

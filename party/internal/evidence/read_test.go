@@ -15,18 +15,18 @@ import (
 )
 
 // countingStore counts the records added under each subject.
-type found map[string]int
+type countingStore map[string]int
 
-func (f found) Has(subject string) bool { return f[subject] > 0 }
-func (f found) Add(r bus.Record) error  { f[r.Subject]++; return nil }
-func part(to string, i int) string      { return fmt.Sprintf("risk.s.keygen.0.%s.bob.%d", to, i) }
+func (f countingStore) Has(subject string) bool { return f[subject] > 0 }
+func (f countingStore) Add(r bus.Record) error  { f[r.Subject]++; return nil }
+func part(to string, i int) string              { return fmt.Sprintf("risk.s.keygen.0.%s.bob.%d", to, i) }
 func session(r *schema.Roster) []party.Session {
 	return []party.Session{{Proto: schema.Keygen, ID: "s", Roster: r}}
 }
 
 // logWithHead returns a log containing a head, signed by bob, that lists refs. Only the parts named
 // in present are written.
-func listing(t *testing.T, refs []schema.Ref, there ...string) (*mem.Store, *schema.Roster) {
+func logWithHead(t *testing.T, refs []schema.Ref, present ...string) (*mem.Store, *schema.Roster) {
 	t.Helper()
 	var members []schema.Member
 	var keys []ed25519.PrivateKey
@@ -42,7 +42,7 @@ func listing(t *testing.T, refs []schema.Ref, there ...string) (*mem.Store, *sch
 	store := mem.NewStore()
 	log := store.Open(nil)
 	head := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "bob", Part: schema.HeadPart}
-	for _, subject := range append(there, head.Subject()) {
+	for _, subject := range append(present, head.Subject()) {
 		data := []byte("x")
 		if subject == head.Subject() {
 			data = schema.SignHead(head, schema.Head{Parts: refs}, keys[1])
@@ -67,7 +67,7 @@ func refs(n int, recipients ...string) (list []schema.Ref) {
 // TestMissingParts checks that a head listing nearly a thousand missing parts causes only a few
 // lookups, and that the reader still finds the broadcast parts that exist.
 func TestMissingParts(t *testing.T) {
-	store, roster := listing(t, refs(330, "alice", "all", "charlie"), part("all", 0), part("all", 1), part("charlie", 0))
+	store, roster := logWithHead(t, refs(330, "alice", "all", "charlie"), part("all", 0), part("all", 1), part("charlie", 0))
 	asked := 0
 	log := store.Open(func(s mem.Step) error {
 		if s.Op == mem.Get && s.Phase == mem.Before {
@@ -75,7 +75,7 @@ func TestMissingParts(t *testing.T) {
 		}
 		return nil
 	})
-	out := make(found)
+	out := make(countingStore)
 	reader := evidence.Reader{Log: log, Name: "alice"}
 	if err := reader.Read(t.Context(), session(roster), out); err != nil {
 		t.Fatal(err)
@@ -86,12 +86,12 @@ func TestMissingParts(t *testing.T) {
 }
 
 // laggingLog simulates a lagging replica: the first Get of each subject finds nothing.
-type lagging struct {
+type laggingLog struct {
 	bus.Log
 	asked map[string]bool
 }
 
-func (l lagging) Get(ctx context.Context, subject string) ([]byte, error) {
+func (l laggingLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	if !l.asked[subject] {
 		l.asked[subject] = true
 		return nil, bus.ErrNone
@@ -101,10 +101,10 @@ func (l lagging) Get(ctx context.Context, subject string) ([]byte, error) {
 
 // TestLaggingReplica checks that a reader retries missing parts if Patience is set.
 func TestLaggingReplica(t *testing.T) {
-	store, roster := listing(t, refs(2, "all"), part("all", 0), part("all", 1))
+	store, roster := logWithHead(t, refs(2, "all"), part("all", 0), part("all", 1))
 	for patience, want := range map[time.Duration]int{0: 1, time.Hour: 3} {
-		out := make(found)
-		reader := evidence.Reader{Log: lagging{store.Open(nil), make(map[string]bool)}, Patience: patience}
+		out := make(countingStore)
+		reader := evidence.Reader{Log: laggingLog{store.Open(nil), make(map[string]bool)}, Patience: patience}
 		if err := reader.Read(t.Context(), session(roster), out); err != nil || len(out) != want {
 			t.Errorf("%v, %v", out, err)
 		}

@@ -17,11 +17,11 @@ import (
 )
 
 // fixture is a test session, with the log, rounds and results of a fault-free reference run.
-type sample struct {
+type fixture struct {
 	party.Session
 	identities []*party.Identity
 	first      func(member int) (party.Round, error)
-	keygen     *sample // separate key generation that this session depends on, or nil
+	keygen     *fixture // separate key generation that this session depends on, or nil
 
 	log     *partytest.Log
 	rounds  []round
@@ -54,7 +54,7 @@ func must[T any](value T, err error) T {
 // eachFixture calls f for the key generation and propagation sessions of every protocol version in
 // package schema, so new versions and rounds are covered automatically. By default, only the latest
 // version is tested.
-func eachSample(t *testing.T, members int, f func(*testing.T, *sample)) {
+func eachFixture(t *testing.T, members int, f func(*testing.T, *fixture)) {
 	roster, identities, err := partytest.Identities([]string{"alice", "bob", "charlie", "dave", "erin"}[:members]...)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func eachSample(t *testing.T, members int, f func(*testing.T, *sample)) {
 		if long.Sampled() && schema.VersionFeatures(version+1).Protocol != 0 {
 			continue
 		}
-		try := func(name string, s *sample) {
+		try := func(name string, s *fixture) {
 			s.Roster, s.identities = roster, identities
 			s.record(t)
 			name = fmt.Sprintf("%d-banks-protocol-%d-%s", members, features.Protocol, name)
@@ -72,31 +72,31 @@ func eachSample(t *testing.T, members int, f func(*testing.T, *sample)) {
 		}
 		m := schema.PropagateManifest{Version: version, Session: "run", Roster: roster.Digest(), Periods: 1,
 			Delta: []uint64{fixed.Delta(0.5, 28)}, ScoreBits: 24, WeightBits: 28, MaxAccounts: 9, MaxEdges: 9}
-		var key *sample
+		var key *fixture
 		if features.OwnKey {
 			m.KeyBits, m.Threshold = 256, uint32(members-1)/2
 		} else {
-			key = keygenSample(version, roster)
+			key = keygenFixture(version, roster)
 			try("keygen", key)
 			m.KeySession, m.Key = key.ID, key.results[0].(*keygen.Done).ID
 		}
-		try("scores", propagationSample(m, roster, key))
+		try("scores", propagationFixture(m, roster, key))
 		m.AlertShare = 300_000
 		if features.OwnKey || m.Validate() == nil {
-			try("alerts", propagationSample(m, roster, key))
+			try("alerts", propagationFixture(m, roster, key))
 		}
 	}
 }
 
-func keygenSample(version uint8, roster *schema.Roster) *sample {
+func keygenFixture(version uint8, roster *schema.Roster) *fixture {
 	m := schema.KeygenManifest{Version: version, Session: "key", Roster: roster.Digest(), KeyBits: 256,
 		Threshold: uint32(roster.Len()-1) / 2, Kappa: 80, Batch: 64, TrialTo: 4096}
 	first := func(int) (party.Round, error) { return keygen.Start(m, roster) }
-	return &sample{Session: party.Session{Proto: schema.Keygen, ID: m.Session}, first: first}
+	return &fixture{Session: party.Session{Proto: schema.Keygen, ID: m.Session}, first: first}
 }
 
 // propagationFixture returns a session in which every bank pays the next one.
-func propagationSample(m schema.PropagateManifest, roster *schema.Roster, key *sample) *sample {
+func propagationFixture(m schema.PropagateManifest, roster *schema.Roster, key *fixture) *fixture {
 	first := func(member int) (party.Round, error) {
 		names, n := roster.Names(), roster.Len()
 		rows := fmt.Sprintf("id_source,bank_source,id_destination,bank_destination,amount\n"+
@@ -110,11 +110,11 @@ func propagationSample(m schema.PropagateManifest, roster *schema.Roster, key *s
 		}
 		return propagate.Start(c)
 	}
-	return &sample{Session: party.Session{Proto: schema.Propagate, ID: m.Session}, first: first, keygen: key}
+	return &fixture{Session: party.Session{Proto: schema.Propagate, ID: m.Session}, first: first, keygen: key}
 }
 
 // record runs the session without faults and stores its log, rounds and results in s.
-func (s *sample) record(t *testing.T) {
+func (s *fixture) record(t *testing.T) {
 	s.log = partytest.NewLog(s.Roster)
 	p := s.begin(s.log, -1, nil)
 	m := p.readers[0].Machine
@@ -133,7 +133,7 @@ func (s *sample) record(t *testing.T) {
 }
 
 // keyLogs returns the log of the key generation, if there is one.
-func (s *sample) keyLogs() []*partytest.Log {
+func (s *fixture) keyLogs() []*partytest.Log {
 	if s.keygen == nil {
 		return nil
 	}
@@ -142,7 +142,7 @@ func (s *sample) keyLogs() []*partytest.Log {
 
 // logBefore returns a copy of the reference log up to, but excluding, round r. The copy is replayed
 // during test cleanup.
-func (s *sample) before(t *testing.T, r round) *partytest.Log {
+func (s *fixture) logBefore(t *testing.T, r round) *partytest.Log {
 	log := NewLog(t, s.Roster, s.keyLogs()...)
 	for _, subject := range s.log.Order {
 		if must(schema.ParseSubject(subject)).Round >= r.number {
@@ -160,7 +160,7 @@ type alteration func(round string, chunk party.Chunk) party.Chunk
 
 // corruptMessage returns an alteration that applies change to a copy of round r's message for the
 // given recipient.
-func lie(r round, to int, change func([]byte) []byte) alteration {
+func corruptMessage(r round, to int, change func([]byte) []byte) alteration {
 	return func(name string, chunk party.Chunk) party.Chunk {
 		if name == r.Name && chunk.To == to && len(chunk.Data) > 0 {
 			chunk.Data = change(slices.Clone(chunk.Data))
@@ -177,20 +177,20 @@ func flipped(data []byte) []byte {
 func doubled(data []byte) []byte { return append(data, data...) }
 
 // execution is one run of a fixture's session, which the test drives step by step.
-type play struct {
+type execution struct {
 	log     *partytest.Log
 	readers []*partytest.Reader
-	liar    int
+	cheater int
 	stopped party.Set
 }
 
 // begin starts all members and applies alter to cheater's messages. If cheater is -1, all are
 // honest.
-func (s *sample) begin(log *partytest.Log, liar int, alter alteration) *play {
-	p := &play{log: log, liar: liar}
+func (s *fixture) begin(log *partytest.Log, cheater int, alter alteration) *execution {
+	p := &execution{log: log, cheater: cheater}
 	for member, identity := range s.identities {
 		first := must(s.first(member))
-		if member == liar {
+		if member == cheater {
 			first = partytest.Cheat(first, alter)
 		}
 		m := must(party.NewMachine(s.Session, identity, [32]byte{}, first))
@@ -201,11 +201,11 @@ func (s *sample) begin(log *partytest.Log, liar int, alter alteration) *play {
 
 // step runs member's next operation and reports whether there was one. On error the member stops
 // and, if honest, aborts as a real node would.
-func (p *play) step(member int) bool {
+func (p *execution) step(member int) bool {
 	if p.stopped.Has(member) {
 		return false
 	}
-	if member == p.liar {
+	if member == p.cheater {
 		defer func() {
 			if recover() != nil { // a machine trusts its own messages, so altered ones can make it panic
 				p.stopped |= party.SetOf(member)
@@ -217,7 +217,7 @@ func (p *play) step(member int) bool {
 	if err != nil {
 		p.stopped |= party.SetOf(member)
 		r.Close()
-		if abort, due := r.Machine.AbortFor(err); due && member != p.liar {
+		if abort, due := r.Machine.AbortFor(err); due && member != p.cheater {
 			_ = p.log.Append(abort) // if the slot is taken, the earlier abort applies
 		}
 	}
@@ -225,7 +225,7 @@ func (p *play) step(member int) bool {
 }
 
 // run steps the members in turn until none can make progress.
-func (p *play) run() {
+func (p *execution) run() {
 	for moved := true; moved; {
 		moved = false
 		for member := range p.readers {
@@ -236,12 +236,12 @@ func (p *play) run() {
 
 // finish runs the session to its end. Whenever it stalls, honest members vote as if the grace
 // period had expired.
-func (p *play) finish() {
+func (p *execution) finish() {
 	for records := -1; records < len(p.log.Order); {
 		p.run()
 		records = len(p.log.Order)
 		for member, r := range p.readers {
-			if !p.stopped.Has(member) && member != p.liar {
+			if !p.stopped.Has(member) && member != p.cheater {
 				must(r.Settle())
 			}
 		}
@@ -249,7 +249,7 @@ func (p *play) finish() {
 }
 
 // complete steps each member until it has finished round r or is blocked.
-func (p *play) complete(r round) {
+func (p *execution) complete(r round) {
 	for moved := true; moved; {
 		moved = false
 		for member, reader := range p.readers {
@@ -261,7 +261,7 @@ func (p *play) complete(r round) {
 }
 
 // sendHead steps member until it has published its head for round r or is blocked.
-func (p *play) sendHead(member int, r round) {
+func (p *execution) sendHead(member int, r round) {
 	m := p.readers[member].Machine
 	for p.log.Records[m.Session().HeadSlot(r.number, m.Self()).Subject()] == nil {
 		if !p.step(member) {
@@ -271,18 +271,18 @@ func (p *play) sendHead(member int, r round) {
 }
 
 // abort makes member abort the session without cause.
-func (p *play) abort(member int) {
+func (p *execution) abort(member int) {
 	if abort, due := p.readers[member].Machine.Abort("", "no reason"); due {
 		_ = p.log.Append(abort) // if the slot is taken, the earlier abort applies
 	}
 }
 
 // checkBlame fails the test if an honest party blames an honest member.
-func (p *play) checkBlame(t *testing.T) {
+func (p *execution) checkBlame(t *testing.T) {
 	for member, r := range p.readers {
 		for _, err := range append(r.Machine.Left(), r.Err()) {
 			culprit, blamed := r.Machine.Session().Roster.Index(party.Culprit(err))
-			if member != p.liar && blamed && culprit != p.liar {
+			if member != p.cheater && blamed && culprit != p.cheater {
 				t.Errorf("%s: %v", r.Machine.Self(), err)
 			}
 		}

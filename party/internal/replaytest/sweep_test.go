@@ -17,7 +17,7 @@ import (
 
 // distinctRounds returns the first round of each kind. Unless slow tests are enabled, it returns
 // only rounds that are decided by vote or withhold parts.
-func (s *sample) kinds() (rounds []round) {
+func (s *fixture) distinctRounds() (rounds []round) {
 	for _, r := range s.rounds {
 		known := slices.ContainsFunc(rounds, func(other round) bool { return other.kind() == r.kind() })
 		if !known && (long.Enabled() || r.Majority || r.withholds()) {
@@ -37,8 +37,8 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 		changes["doubled"] = doubled
 	}
 	tried := make(map[string]bool)
-	eachSample(t, 3, func(t *testing.T, s *sample) {
-		for _, r := range s.kinds() {
+	eachFixture(t, 3, func(t *testing.T, s *fixture) {
+		for _, r := range s.distinctRounds() {
 			kind := fmt.Sprint(s.Proto, s.rounds[0].Protocol, r.kind(), r.Phase)
 			if tried[kind] { // already covered by the session without alerts
 				continue
@@ -50,14 +50,14 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 				}
 				for name, change := range changes {
 					t.Run(fmt.Sprintf("%s-%s-to-%d", r.Name, name, message.To), func(t *testing.T) {
-						p := s.begin(s.before(t, r), bob, lie(r, message.To, change))
+						p := s.begin(s.logBefore(t, r), bob, corruptMessage(r, message.To, change))
 						p.finish()
 						p.checkBlame(t)
 					})
 				}
 			}
 			t.Run(r.Name+"-crash", func(t *testing.T) {
-				p := s.begin(s.before(t, r), -1, nil)
+				p := s.begin(s.logBefore(t, r), -1, nil)
 				p.stopped = party.SetOf(bob)
 				p.finish()
 				p.abort(alice) // simulate alice reaching the deadline
@@ -74,13 +74,13 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 
 // Charlie aborts in the round that follows withheld parts, before or after sending his head. A
 // later abort by alice, who is first in the roster, accuses bob but must not get him blamed.
-func TestLaterAbortChangesNoBlame(t *testing.T) {
+func TestLaterAbortDoesNotShiftBlame(t *testing.T) {
 	long.Test(t)
 	const alice, bob, charlie = 0, 1, 2
-	eachSample(t, 3, func(t *testing.T, s *sample) {
-		for _, r := range slices.DeleteFunc(s.kinds(), func(r round) bool { return !r.withholds() }) {
+	eachFixture(t, 3, func(t *testing.T, s *fixture) {
+		for _, r := range slices.DeleteFunc(s.distinctRounds(), func(r round) bool { return !r.withholds() }) {
 			for _, afterHead := range []bool{false, true} {
-				p := s.begin(s.before(t, r), -1, nil)
+				p := s.begin(s.logBefore(t, r), -1, nil)
 				p.complete(r)
 				for afterHead && p.readers[charlie].Machine.MustSend() {
 					p.step(charlie)
@@ -104,12 +104,12 @@ func TestLaterAbortChangesNoBlame(t *testing.T) {
 // must not treat that record's sender as absent, even if the sender voted first.
 func TestLostShareGivesNoResult(t *testing.T) {
 	long.NoRace(t)
-	eachSample(t, 3, func(t *testing.T, s *sample) {
+	eachFixture(t, 3, func(t *testing.T, s *fixture) {
 		release := s.rounds[len(s.rounds)-1]
 		if release.Name != "release" {
 			return
 		}
-		p := s.begin(s.before(t, release), -1, nil)
+		p := s.begin(s.logBefore(t, release), -1, nil)
 		start := *p.readers[2].Machine
 		for member := range 3 {
 			p.sendHead(member, release)
@@ -145,17 +145,17 @@ func TestLostShareGivesNoResult(t *testing.T) {
 // valid bits.
 func TestFalseShareGivesNoResult(t *testing.T) {
 	long.NoRace(t)
-	eachSample(t, 3, func(t *testing.T, s *sample) {
+	eachFixture(t, 3, func(t *testing.T, s *fixture) {
 		release := s.rounds[len(s.rounds)-1]
 		if release.Name != "release" {
 			return
 		}
 		for i := range 18 {
-			liar, last := i/6, i/2%3
+			cheater, last := i/6, i/2%3
 			if !long.Enabled() && i > 1 {
 				break
 			}
-			p := s.begin(s.before(t, release), liar, lie(release, party.Everybody, func(data []byte) []byte {
+			p := s.begin(s.logBefore(t, release), cheater, corruptMessage(release, party.Everybody, func(data []byte) []byte {
 				data[i%2*len(data)/2] ^= 1
 				return data
 			}))
@@ -165,7 +165,7 @@ func TestFalseShareGivesNoResult(t *testing.T) {
 			p.finish()
 			for member, r := range p.readers {
 				if !errors.Is(r.Err(), ladder.ErrInconsistent) || r.Machine.Hold() {
-					t.Errorf("liar %d, last %d: member %d is in %s: %v", liar, last, member, r.Machine.Name(), r.Err())
+					t.Errorf("liar %d, last %d: member %d is in %s: %v", cheater, last, member, r.Machine.Name(), r.Err())
 				}
 			}
 		}
@@ -180,7 +180,7 @@ func TestOneVerdictAfterRandomVotes(t *testing.T) {
 		if members > 3 && !long.Enabled() {
 			continue
 		}
-		eachSample(t, members, func(t *testing.T, s *sample) {
+		eachFixture(t, members, func(t *testing.T, s *fixture) {
 			at := slices.IndexFunc(s.rounds, func(r round) bool { return r.Majority })
 			for seed := 0; at >= 0 && seed < long.Count(seeds); seed++ {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -191,10 +191,10 @@ func TestOneVerdictAfterRandomVotes(t *testing.T) {
 	}
 }
 
-func (s *sample) voteAtRandom(t *testing.T, r round, seed uint64) *play {
+func (s *fixture) voteAtRandom(t *testing.T, r round, seed uint64) *execution {
 	random, members := rand.New(rand.NewPCG(seed, 53)), s.Roster.Len()
 	change := []func([]byte) []byte{flipped, flipped, doubled, bytes.Clone}[random.IntN(4)]
-	p := s.begin(s.before(t, r), random.IntN(members), lie(r, party.Everybody, change))
+	p := s.begin(s.logBefore(t, r), random.IntN(members), corruptMessage(r, party.Everybody, change))
 	for range 4 * members {
 		member := random.IntN(members)
 		p.sendHead(member, r)

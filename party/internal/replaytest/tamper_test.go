@@ -26,7 +26,7 @@ type entry struct {
 }
 
 // entries exports log as alice's evidence file and splits the file into entries.
-func (s *sample) entries(t *testing.T, log *partytest.Log) (entries []entry) {
+func (s *fixture) entries(t *testing.T, log *partytest.Log) (entries []entry) {
 	sessions := []party.Session{s.Session}
 	if s.keygen != nil {
 		sessions = []party.Session{s.keygen.Session, s.Session}
@@ -64,7 +64,7 @@ func gunzip(packed *bytes.Buffer) []byte {
 }
 
 // corrupted returns a copy of e with one bit of its record flipped and a valid gzip checksum.
-func (e entry) changed() entry {
+func (e entry) corrupted() entry {
 	content := gunzip(bytes.NewBuffer(e.packed))
 	flipped(content[bytes.Index(content, e.record.Data):][:len(e.record.Data)])
 	var packed bytes.Buffer
@@ -75,7 +75,7 @@ func (e entry) changed() entry {
 }
 
 // auditEntries writes entries to a file and audits it. They must form a well-formed archive.
-func (s *sample) audited(t *testing.T, entries []entry) (*audit.Session, error) {
+func (s *fixture) auditEntries(t *testing.T, entries []entry) (*audit.Session, error) {
 	var file []byte
 	for _, e := range entries {
 		file = append(file, e.packed...)
@@ -95,9 +95,9 @@ func (s *sample) audited(t *testing.T, entries []entry) (*audit.Session, error) 
 // tamper removes or corrupts each record of the chosen rounds in alice's evidence file, one at a
 // time. The audit must reject the file, unless the record is a redundant vote or abort and the
 // verdict is unchanged.
-func (s *sample) tamper(t *testing.T, log *partytest.Log, chosen func(round int) bool) {
+func (s *fixture) tamper(t *testing.T, log *partytest.Log, chosen func(round int) bool) {
 	entries, refused := s.entries(t, log), 0
-	want, err := s.audited(t, entries)
+	want, err := s.auditEntries(t, entries)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,8 +107,8 @@ func (s *sample) tamper(t *testing.T, log *partytest.Log, chosen func(round int)
 			continue
 		}
 		spare := event.Head != nil && (event.Head.Kind == schema.Vote || event.Head.Abort != nil)
-		for how, other := range map[string]entry{"removed": {}, "changed": e.changed()} {
-			got, err := s.audited(t, slices.Replace(slices.Clone(entries), i, i+1, other))
+		for how, other := range map[string]entry{"removed": {}, "changed": e.corrupted()} {
+			got, err := s.auditEntries(t, slices.Replace(slices.Clone(entries), i, i+1, other))
 			switch {
 			case errors.Is(err, audit.ErrRefuted):
 				refused++
@@ -123,33 +123,33 @@ func (s *sample) tamper(t *testing.T, log *partytest.Log, chosen func(round int)
 	}
 }
 
-func TestEveryRecordCounts(t *testing.T) {
+func TestAuditDetectsTamperedRecords(t *testing.T) {
 	long.Test(t)
-	eachSample(t, 3, func(t *testing.T, s *sample) {
+	eachFixture(t, 3, func(t *testing.T, s *fixture) {
 		s.tamper(t, s.log, func(number int) bool {
 			return number >= s.rounds[len(s.rounds)-2].number ||
-				slices.ContainsFunc(s.kinds(), func(r round) bool { return r.number == number })
+				slices.ContainsFunc(s.distinctRounds(), func(r round) bool { return r.number == number })
 		})
 	})
 }
 
 // A round decided by vote has several possible outcomes. Tampering with a single record must not
 // turn one into another.
-func TestEveryRecordOfAnEndCounts(t *testing.T) {
+func TestTamperingCannotChangeVoteOutcome(t *testing.T) {
 	long.Test(t)
 	const bob = 1
 	ends := map[string]struct {
-		liar int
-		play func(*play, round)
+		cheater int
+		play    func(*execution, round)
 	}{
-		"all-vote":    {-1, func(*play, round) {}},
-		"bob-absent":  {-1, func(p *play, _ round) { p.stopped = party.SetOf(bob) }},
-		"bob-lies":    {bob, func(*play, round) {}},
-		"bob-leaves":  {-1, func(p *play, r round) { p.sendHead(bob, r); p.abort(bob) }},
-		"liar-leaves": {bob, func(p *play, r round) { p.sendHead(bob, r); p.abort(bob) }},
+		"all-vote":    {-1, func(*execution, round) {}},
+		"bob-absent":  {-1, func(p *execution, _ round) { p.stopped = party.SetOf(bob) }},
+		"bob-lies":    {bob, func(*execution, round) {}},
+		"bob-leaves":  {-1, func(p *execution, r round) { p.sendHead(bob, r); p.abort(bob) }},
+		"liar-leaves": {bob, func(p *execution, r round) { p.sendHead(bob, r); p.abort(bob) }},
 	}
 	for _, members := range []int{3, 4} {
-		eachSample(t, members, func(t *testing.T, s *sample) {
+		eachFixture(t, members, func(t *testing.T, s *fixture) {
 			at := slices.IndexFunc(s.rounds, func(r round) bool { return r.Majority })
 			if at < 0 || (members > 3 && s.rounds[at].Name == "open") { // messages in the open round carry proofs
 				return
@@ -157,7 +157,7 @@ func TestEveryRecordOfAnEndCounts(t *testing.T) {
 			for name, end := range ends {
 				t.Run(name, func(t *testing.T) {
 					r := s.rounds[at]
-					p := s.begin(s.before(t, r), end.liar, lie(r, party.Everybody, flipped))
+					p := s.begin(s.logBefore(t, r), end.cheater, corruptMessage(r, party.Everybody, flipped))
 					end.play(p, r)
 					p.finish()
 					s.tamper(t, p.log, func(number int) bool { return number >= r.number })

@@ -43,12 +43,12 @@ type recorder struct {
 func (r *recorder) Cleanup(f func())      { r.cleanup = f }
 func (r *recorder) Errorf(string, ...any) { r.failures++ }
 
-func TestAnotherVerdictFails(t *testing.T) {
+func TestReplayWithDifferentVerdictFails(t *testing.T) {
 	roster, identities, err := partytest.Identities("alice", "bob", "charlie")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &sample{Session: party.Session{Proto: "keygen", ID: "s", Roster: roster}, identities: identities}
+	s := &fixture{Session: party.Session{Proto: "keygen", ID: "s", Roster: roster}, identities: identities}
 	s.first = func(int) (party.Round, error) { return &partytest.Vote{}, nil }
 	for lost, want := range map[string]int{"": 0, "risk.s.keygen.0.all.bob.0": 3} {
 		var r recorder

@@ -14,19 +14,19 @@ const grace = 2 * hour
 
 // newAbsenceWorld returns a world with start_by, 4 to 8 banks, and a threshold low enough for some
 // to be absent.
-func newSparingWorld(seed int, d defect, counts map[string]int) *world {
+func newAbsenceWorld(seed int, d defect, counts map[string]int) *world {
 	w := newWorld(seed, d, counts)
 	w.retries = true
 	w.banks = append(w.banks, &bank{name: "z", edition: 1, months: make(map[*period]*bankMonth)})
 	w.threshold = 1 + w.IntN((len(w.banks)-2)/2)
 	for _, b := range w.banks[w.threshold:] {
-		b.liar = false
+		b.malicious = false
 	}
 	return w
 }
 
 // withAbsence returns t with the settings that allow absent banks after start_by.
-func (w *world) sparing(t month.Terms, d deal) month.Terms {
+func (w *world) withAbsence(t month.Terms, d agreement) month.Terms {
 	n := len(t.Members)
 	t.Threshold = w.threshold
 	t.Spare = n - schema.Quorum(n, w.threshold)
@@ -43,7 +43,7 @@ func (w *world) sparing(t month.Terms, d deal) month.Terms {
 }
 
 // roster returns the members of d that are not in absent.
-func (w *world) roster(d deal, absent schema.Members) (present []*bank) {
+func (w *world) roster(d agreement, absent schema.Members) (present []*bank) {
 	for i, b := range w.members(d) {
 		if !absent.Has(i) {
 			present = append(present, b)
@@ -66,10 +66,10 @@ func (w *world) absenceFault(b *bank, p *period) {
 	case "die":
 		w.die(b)
 	case "die in a session":
-		w.timer()
-		inSession := func(c *call) bool { return c.bank == b && c.inSession }
-		for turns := 0; turns < 300 && len(w.calls) > 0 && !slices.ContainsFunc(w.calls, inSession); turns++ {
-			pick(w, w.calls).turn()
+		w.fireTimers()
+		inSession := func(c *invocation) bool { return c.bank == b && c.inSession }
+		for turns := 0; turns < 300 && len(w.running) > 0 && !slices.ContainsFunc(w.running, inSession); turns++ {
+			pick(w, w.running).turn()
 		}
 		w.die(b)
 	case "return":
@@ -82,7 +82,7 @@ func (w *world) absenceFault(b *bank, p *period) {
 		split := w.IntN(len(w.banks))
 		for _, one := range w.banks[:split] {
 			for _, other := range w.banks[split:] {
-				if !one.liar && !other.liar {
+				if !one.malicious && !other.malicious {
 					w.withhold(one, other)
 					w.withhold(other, one)
 				}
@@ -96,25 +96,25 @@ func (w *world) absenceFault(b *bank, p *period) {
 
 // passGrace advances time by more than the grace period while running random invocations.
 func (w *world) passGrace() {
-	w.timer()
+	w.fireTimers()
 	pace := 1 + w.IntN(4)
 	for range 10 {
 		w.tick(hour / 2)
-		for turns := pace * len(w.calls); turns > 0 && len(w.calls) > 0; turns-- {
-			pick(w, w.calls).turn()
+		for turns := pace * len(w.running); turns > 0 && len(w.running) > 0; turns-- {
+			pick(w, w.running).turn()
 		}
 	}
 }
 
 func (w *world) die(b *bank) {
 	b.dead = true
-	w.calls = slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.bank == b })
+	w.running = slices.DeleteFunc(slices.Clone(w.running), func(c *invocation) bool { return c.bank == b })
 }
 
 // withhold makes the servers hide one bank's events and aborts from another.
 func (w *world) withhold(from, to *bank) {
 	if from != to {
-		to.deafTo = append(to.deafTo, from.name)
+		to.hiddenSenders = append(to.hiddenSenders, from.name)
 		w.deceived = true
 	}
 }
@@ -123,20 +123,20 @@ func (w *world) withhold(from, to *bank) {
 // orders.
 func (w *world) heal() {
 	for _, b := range w.banks {
-		b.deafTo = nil
+		b.hiddenSenders = nil
 	}
 }
 
 // readLog applies unread log entries to c.fold and updates the heartbeat schedule.
-func (c *call) readLog() {
+func (c *invocation) readLog() {
 	unread := slices.Concat(c.withheld, c.period.log[c.read:])
 	c.read = len(c.period.log)
 	c.withheld = nil
 	for _, e := range unread {
-		if slices.Contains(c.bank.deafTo, e.From) && (e.Event != nil || e.Abort != nil) {
+		if slices.Contains(c.bank.hiddenSenders, e.From) && (e.Event != nil || e.Abort != nil) {
 			c.withheld = append(c.withheld, e)
 		} else {
-			e.apply(c.fold, c.deal(c.period, c.edition).manifest)
+			e.apply(c.fold, c.agreement(c.period, c.edition).manifest)
 		}
 	}
 	c.memory.Skew = c.bank.skew - c.logSkew
@@ -150,7 +150,7 @@ func (c *call) readLog() {
 // tick advances time and publishes scheduled heartbeats, even for busy invocations.
 func (w *world) tick(seconds int64) {
 	w.now += seconds
-	for _, c := range w.calls {
+	for _, c := range w.running {
 		if c.fold == nil || !c.pulse.Due(c.clock()) || (w.defect == silentWhileBusy && c.busy()) {
 			continue
 		}
@@ -162,12 +162,12 @@ func (w *world) tick(seconds int64) {
 	}
 }
 
-func (c *call) busy() bool { return c.inSession && c.now < c.bank.busyUntil }
+func (c *invocation) busy() bool { return c.inSession && c.now < c.bank.busyUntil }
 
 // checkExclusion checks that a bank excludes nobody before start_by plus the grace period, or in
 // its second run. Unless the servers withheld records, it also must not exclude an honest bank that
 // is sending heartbeats.
-func (c *call) checkExclusion(next step.Step) {
+func (c *invocation) checkExclusion(next step.Step) {
 	absent := next.Event.Absent
 	if _, fixed := c.fold.Absent(next.Event.Session); fixed {
 		absent = 0
@@ -175,15 +175,15 @@ func (c *call) checkExclusion(next step.Step) {
 	if next.Kind == step.Withdraw {
 		absent = next.Absent
 	}
-	if absent != 0 && c.clock() < c.deal(c.period, c.edition).startBy+grace {
+	if absent != 0 && c.clock() < c.agreement(c.period, c.edition).startBy+grace {
 		violate("exclusion", "%s leaves out a bank too early: %+v", c.bank.name, next)
 	}
 	if absent != 0 && len(c.disk.sent) > 0 {
 		violate("exclusion", "%s leaves out a bank after %v", c.bank.name, c.disk.sent)
 	}
-	for _, other := range c.calls {
+	for _, other := range c.running {
 		alive := other.period == c.period && other.beating && other.terms.Digest == c.terms.Digest
-		if alive && !c.deceived && !other.bank.liar && absent.Has(slices.Index(c.terms.Members, other.bank.name)) {
+		if alive && !c.deceived && !other.bank.malicious && absent.Has(slices.Index(c.terms.Members, other.bank.name)) {
 			violate("exclusion", "%s leaves out %s: %+v", c.bank.name, other.bank.name, next)
 		}
 	}
@@ -191,7 +191,7 @@ func (c *call) checkExclusion(next step.Step) {
 
 // checkSubset checks that scores are sent only to a quorum, and that at most max_runs attempts
 // receive scores from all their honest members.
-func (c *call) checkSubset(id string, d deal, absent schema.Members) {
+func (c *invocation) checkSubset(id string, d agreement, absent schema.Members) {
 	n, s := len(c.members(d)), len(c.roster(d, absent))
 	t := c.threshold
 	if c.defect != disjointSubsets && (s < 2*t+1 || 2*s-n <= t) {
@@ -203,9 +203,9 @@ func (c *call) checkSubset(id string, d deal, absent schema.Members) {
 			own := c.period.session(other).seat(b.name)
 			owes := func(m *bank) bool {
 				sent := slices.Contains(m.months[c.period].scored, other)
-				return !m.liar && !(sent && c.period.session(other).seat(m.name).absent == own.absent)
+				return !m.malicious && !(sent && c.period.session(other).seat(m.name).absent == own.absent)
 			}
-			if own.heads > 0 && own.deal == d && !slices.ContainsFunc(c.roster(d, own.absent), owes) {
+			if own.heads > 0 && own.agreement == d && !slices.ContainsFunc(c.roster(d, own.absent), owes) {
 				scored[fmt.Sprint(other, " without ", own.absent)] = true
 			}
 		}
@@ -217,10 +217,10 @@ func (c *call) checkSubset(id string, d deal, absent schema.Members) {
 
 // endAbsenceFaults delivers withheld records and revives banks. Honest banks stay dead as long as
 // every open month can run without them.
-func (w *world) calmAbsence() {
+func (w *world) endAbsenceFaults() {
 	w.heal()
 	if w.deceived { // restart invocations, which may have read the log out of order
-		w.calls = nil
+		w.running = nil
 	}
 	spare := len(w.banks)
 	for _, p := range w.open {
@@ -235,7 +235,7 @@ func (w *world) calmAbsence() {
 	}
 	for _, b := range w.banks {
 		b.busyUntil = 0
-		b.dead = b.dead && !b.liar && spare > 0
+		b.dead = b.dead && !b.malicious && spare > 0
 		if b.dead {
 			spare--
 		}
@@ -252,9 +252,9 @@ func (w *world) revive() {
 		})
 		b.dead = false
 		b.skew = 0
-		if b.astray {
-			b.astray = false
-			w.calls = slices.DeleteFunc(w.calls, func(c *call) bool { return c.bank == b })
+		if b.runsWithWrongClock {
+			b.runsWithWrongClock = false
+			w.running = slices.DeleteFunc(w.running, func(c *invocation) bool { return c.bank == b })
 		}
 		for _, p := range finished {
 			scored := len(b.months[p].scored)

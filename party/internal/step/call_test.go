@@ -14,7 +14,7 @@ import (
 
 // invocation simulates a "riskprop monthly" process for one month. It chooses and performs a step
 // in separate turns, so faults can occur in between.
-type call struct {
+type invocation struct {
 	*world
 	bank   *bank
 	period *period
@@ -42,29 +42,29 @@ type call struct {
 
 // start launches an invocation. It returns nil if b is down or another invocation holds the month's
 // lock.
-func (w *world) start(b *bank, p *period, mode step.Mode, twin int) *call {
-	c := &call{world: w, bank: b, period: p, own: b.months[p], disk: &b.months[p].disks[twin], mode: mode}
+func (w *world) start(b *bank, p *period, mode step.Mode, twin int) *invocation {
+	c := &invocation{world: w, bank: b, period: p, own: b.months[p], disk: &b.months[p].disks[twin], mode: mode}
 	if mode == step.DryRun {
 		c.disk = new(*c.disk)
 		c.disk.kept = maps.Clone(c.disk.kept)
 	}
-	if (b.dead && !b.astray) || slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
+	if (b.dead && !b.runsWithWrongClock) || slices.ContainsFunc(w.running, func(other *invocation) bool { return other.disk == c.disk }) {
 		return nil
 	}
-	w.calls = append(w.calls, c)
+	w.running = append(w.running, c)
 	return c
 }
 
-func (w *world) kill(c *call) {
-	w.calls = slices.DeleteFunc(slices.Clone(w.calls), func(other *call) bool { return other == c })
+func (w *world) kill(c *invocation) {
+	w.running = slices.DeleteFunc(slices.Clone(w.running), func(other *invocation) bool { return other == c })
 }
 
 // inputs returns b's current inputs for month p.
 func (w *world) inputs(b *bank, p *period) data {
-	return data{b.months[p].export, w.deal(p, b.edition).codes, b.labels, b.visible}
+	return data{b.months[p].export, w.agreement(p, b.edition).codes, b.labels, b.visible}
 }
 
-func (c *call) snapshot() step.Snapshot {
+func (c *invocation) snapshot() step.Snapshot {
 	if c.edition != c.bank.edition { // reload the changed invitation
 		c.edition = c.bank.edition
 		c.terms = c.world.terms(c.period, c.edition)
@@ -73,7 +73,7 @@ func (c *call) snapshot() step.Snapshot {
 		c.memory = step.Call{}
 		c.inSession = false
 	}
-	d := c.deal(c.period, c.edition)
+	d := c.agreement(c.period, c.edition)
 	listens := c.terms.Spare > 0 && c.disk.record.Announced.State != schema.MonthSent
 	if c.fold != nil && (!c.inSession || listens || c.fold.View(c.clock()).Phase == month.PhaseWaiting) {
 		c.readLog()
@@ -106,9 +106,9 @@ func (c *call) snapshot() step.Snapshot {
 }
 
 // turn chooses or performs one step, and reports whether the invocation made progress.
-func (c *call) turn() bool {
+func (c *invocation) turn() bool {
 	if c.mode == step.Run {
-		c.own.alive = max(c.own.alive, c.clock())
+		c.own.lastActive = max(c.own.lastActive, c.clock())
 	}
 	if next := c.pending; next != nil {
 		c.pending = nil
@@ -141,12 +141,12 @@ func (c *call) turn() bool {
 	return true
 }
 
-func (c *call) leave() {
+func (c *invocation) leave() {
 	c.inSession = false
 	c.memory.Loaded = false
 }
 
-func (c *call) finish(end step.Kind) {
+func (c *invocation) finish(end step.Kind) {
 	c.end = end
 	c.kill(c)
 	if end == step.Usable && c.disk.data.export.alarms && !c.own.accepted[c.disk.record.Export] {
@@ -154,7 +154,7 @@ func (c *call) finish(end step.Kind) {
 	}
 }
 
-func (c *call) perform(next step.Step) {
+func (c *invocation) perform(next step.Step) {
 	p := c.period
 	switch next.Kind {
 	case step.Prepare, step.Reuse:
@@ -172,7 +172,7 @@ func (c *call) perform(next step.Step) {
 		c.connect()
 	case step.Note:
 		record := month.Record{From: c.bank.name, Note: true, Session: c.terms.Session}
-		p.log = append(p.log, entry{record, c.deal(p, c.edition).manifest, 0})
+		p.log = append(p.log, entry{record, c.agreement(p, c.edition).manifest, 0})
 	case step.Announce:
 		c.announce(next.Event)
 	case step.Withdraw:
@@ -183,7 +183,7 @@ func (c *call) perform(next step.Step) {
 	}
 }
 
-func (c *call) announce(event schema.MonthEvent) {
+func (c *invocation) announce(event schema.MonthEvent) {
 	c.memory.Announced = event
 	if c.mode == step.Run && event.State == schema.MonthStarting {
 		c.own.waited[event.Session] = true
@@ -195,7 +195,7 @@ func (c *call) announce(event schema.MonthEvent) {
 	c.publish(c.period, c.bank, event)
 }
 
-func (c *call) connect() {
+func (c *invocation) connect() {
 	if c.fold != nil {
 		return
 	}
@@ -208,7 +208,7 @@ func (c *call) connect() {
 	}
 }
 
-func (c *call) build(next step.Step) {
+func (c *invocation) build(next step.Step) {
 	if next.Session != "" {
 		c.memory.Refused = ""
 		c.memory.Unusable = ""
@@ -225,7 +225,7 @@ func (c *call) build(next step.Step) {
 	c.replace(folder{c.disk.record.Rebuilt(next.Inputs, alarms), made})
 }
 
-func (c *call) replace(with folder) {
+func (c *invocation) replace(with folder) {
 	if session := c.disk.record.Session; session != "" {
 		c.disk.kept[session] = c.disk.folder
 	}
@@ -235,21 +235,21 @@ func (c *call) replace(with folder) {
 
 // twinHasRun reports whether the log shows that max_runs is used up, including a run unknown to
 // this disk. It models the party's own check; other cases are left to the step function.
-func (c *call) twinHasRun(session string) bool {
+func (c *invocation) twinHasRun(session string) bool {
 	others := slices.DeleteFunc(slices.Clone(c.own.scored), func(id string) bool { return id == session })
 	unknown := slices.ContainsFunc(others, func(id string) bool { return !slices.Contains(c.disk.sent, id) })
-	return unknown && len(others) >= c.deal(c.period, c.edition).maxRuns
+	return unknown && len(others) >= c.agreement(c.period, c.edition).maxRuns
 }
 
 // takePart advances the simulated session by at most one head, and reports whether it made
 // progress.
-func (c *call) takePart(next step.Step) bool {
+func (c *invocation) takePart(next step.Step) bool {
 	p, id := c.period, next.Session
-	d := c.deal(p, cmp.Or(int(next.Edition), c.edition))
+	d := c.agreement(p, cmp.Or(int(next.Edition), c.edition))
 	s, members := p.session(id), c.roster(d, next.Absent)
 	own := s.seat(c.bank.name)
-	complete, aborted := s.progress(members, c.bank.deafTo...)
-	differs := func(o *seat) bool { return o.deal.manifest != d.manifest || o.absent != next.Absent }
+	complete, aborted := s.progress(members, c.bank.hiddenSenders...)
+	differs := func(o *seat) bool { return o.agreement.manifest != d.manifest || o.absent != next.Absent }
 	some := func(is func(*seat) bool) bool {
 		return slices.ContainsFunc(members, func(b *bank) bool { return is(s.seat(b.name)) })
 	}
@@ -293,19 +293,19 @@ func (c *call) takePart(next step.Step) bool {
 	return true
 }
 
-func (c *call) recordRun(id string) {
+func (c *invocation) recordRun(id string) {
 	c.own.released[c.disk.data.export] = true
 	if !slices.Contains(c.disk.sent, id) {
 		c.disk.sent = append(c.disk.sent, id)
 	}
 }
 
-func (c *call) writeHead(id string, d deal, absent schema.Members) {
+func (c *invocation) writeHead(id string, d agreement, absent schema.Members) {
 	p := c.period
 	own := p.session(id).seat(c.bank.name)
 	switch own.heads {
 	case agreeRound:
-		own.deal = d
+		own.agreement = d
 		own.data = c.disk.data
 		own.absent = absent
 		c.checkBegin(id, c.roster(d, absent))

@@ -12,7 +12,7 @@ import (
 // newSkewedWorld returns a world in which bank and log clocks jump. Three seeds in four also enable
 // start_by.
 func newSkewedWorld(seed int, d defect, counts map[string]int) *world {
-	w := newSparingWorld(seed, d, counts)
+	w := newAbsenceWorld(seed, d, counts)
 	if seed%4 == 3 {
 		w = newWorld(seed, d, counts)
 	}
@@ -20,11 +20,11 @@ func newSkewedWorld(seed int, d defect, counts map[string]int) *world {
 	return w
 }
 
-func (c *call) clock() int64 { return c.now + c.bank.skew }
+func (c *invocation) clock() int64 { return c.now + c.bank.skew }
 
 // late reports whether d's deadline has passed on the bank's clock and, if connected, on the log's
 // clock too.
-func (c *call) late(d deal) bool {
+func (c *invocation) late(d agreement) bool {
 	return c.clock() > d.deadline && (c.fold == nil || c.now+c.logSkew > d.deadline)
 }
 
@@ -47,7 +47,7 @@ func (w *world) clockFault(b *bank) {
 
 // endClockFaults corrects the log's clock and any bank clock outside the tolerance. In a skewed
 // world, dead banks then resume running, each with a different wrong clock.
-func (w *world) calmClocks() {
+func (w *world) endClockFaults() {
 	w.logSkew = 0
 	for i, b := range w.banks {
 		if max(b.skew, -b.skew) >= month.ClockTolerance {
@@ -55,7 +55,7 @@ func (w *world) calmClocks() {
 		}
 		if b.dead && w.skewed {
 			b.skew = pick(w, []int64{-day, day}) * int64(2+i)
-			b.astray = true
+			b.runsWithWrongClock = true
 		}
 	}
 }
@@ -79,9 +79,9 @@ func clockWorld() (*world, *period) {
 }
 
 // runFor simulates the given number of seconds, restarting exited invocations every half hour.
-func (w *world) serve(seconds int64) {
+func (w *world) runFor(seconds int64) {
 	for end := w.now + seconds; w.now < end; w.tick(hour / 2) {
-		w.timer()
+		w.fireTimers()
 		w.settle()
 	}
 }
@@ -113,29 +113,29 @@ func TestClocks(t *testing.T) {
 				t.Errorf("the log has %+v", p.log)
 			}
 			b.skew = 0
-			w.serve(1)
+			w.runFor(1)
 			wantResults(t, w, p, 5)
 		})
 		run("jump while waiting", func(t *testing.T, w *world, p *period, b *bank) {
 			w.start(b, p, step.Run, 0)
 			w.settle()
 			b.skew = skew
-			w.serve(day + grace + hour)
+			w.runFor(day + grace + hour)
 			wantResults(t, w, p, 4)
 		})
 		run("jump in a session", func(t *testing.T, w *world, p *period, b *bank) {
-			w.timer()
+			w.fireTimers()
 			for p.session("run-2030-01-1").seat(b.name).heads == 0 {
-				pick(w, w.calls).turn()
+				pick(w, w.running).turn()
 			}
 			b.skew = skew
-			w.calls = nil
-			w.serve(1)
+			w.running = nil
+			w.runFor(1)
 			wantResults(t, w, p, 5)
 		})
 		run("the log's is wrong", func(t *testing.T, w *world, p *period, _ *bank) {
 			w.logSkew = skew
-			w.serve(hour)
+			w.runFor(hour)
 			wantResults(t, w, p, 5)
 		})
 		run("and the first caller returns a day later", func(t *testing.T, w *world, p *period, b *bank) {
@@ -144,25 +144,25 @@ func TestClocks(t *testing.T) {
 			w.start(b, p, step.Run, 0)
 			w.settle()
 			b.dead = true
-			w.serve(day)
+			w.runFor(day)
 			b.dead = false
-			w.serve(hour)
+			w.runFor(hour)
 			wantResults(t, w, p, 5)
 		})
 	}
 	w, p := clockWorld()
 	w.banks[0].skew = month.ClockTolerance - 1
 	w.banks[1].skew = 1 - month.ClockTolerance
-	w.serve(1)
+	w.runFor(1)
 	wantResults(t, w, p, 5)
 }
 
-func TestSlowClockDoesNotLapse(t *testing.T) {
+func TestBankWithSlowClockStaysReady(t *testing.T) {
 	w, p := clockWorld()
 	w.banks[0].skew = 1 - month.ClockTolerance
 	w.banks[1].dead = true
 	for range 20 {
-		w.serve(1)
+		w.runFor(1)
 		if view, _ := w.status(p); view.StandingOf("a") != month.Ready {
 			t.Fatalf("%+v", view)
 		}

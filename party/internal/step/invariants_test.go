@@ -10,9 +10,9 @@ import (
 
 // checkBegin checks that attempt id begins only after every honest member has announced "starting"
 // outside a dry run.
-func (c *call) checkBegin(id string, roster []*bank) {
+func (c *invocation) checkBegin(id string, roster []*bank) {
 	for _, b := range roster {
-		if !b.liar && !b.months[c.period].waited[id] {
+		if !b.malicious && !b.months[c.period].waited[id] {
 			violate("readiness", "%s begins %s, for which %s has never waited", c.bank.name, id, b.name)
 		}
 	}
@@ -24,7 +24,7 @@ func (w *world) outdated(b *bank, p *period, s *seat) bool {
 	if want.export.missing && b.months[p].released[s.data.export] { // an export may be deleted after a run
 		want.export = s.data.export
 	}
-	if s.deal != w.deal(p, b.edition) {
+	if s.agreement != w.agreement(p, b.edition) {
 		return true
 	}
 	if !w.retries {
@@ -35,8 +35,8 @@ func (w *world) outdated(b *bank, p *period, s *seat) bool {
 
 // checkScores checks that scores are sent only with current inputs and terms, and at most max_runs
 // times.
-func (c *call) checkScores(id string) {
-	s, d := c.period.session(id), c.deal(c.period, c.bank.edition)
+func (c *invocation) checkScores(id string) {
+	s, d := c.period.session(id), c.agreement(c.period, c.bank.edition)
 	own := s.seat(c.bank.name)
 	if c.outdated(c.bank, c.period, own) {
 		violate("inputs", "%s sends %+v in %s, and has %+v", c.bank.name, own, id, c.inputs(c.bank, c.period))
@@ -46,8 +46,8 @@ func (c *call) checkScores(id string) {
 	}
 	c.checkSubset(id, d, own.absent)
 	for _, b := range c.roster(d, own.absent) {
-		if other := s.seat(b.name); !b.liar && !c.bank.liar && (other.deal != d || other.absent != own.absent) {
-			violate("terms", "%s sends scores in %s on %+v, and %s has %+v", c.bank.name, id, d, b.name, other.deal)
+		if other := s.seat(b.name); !b.malicious && !c.bank.malicious && (other.agreement != d || other.absent != own.absent) {
+			violate("terms", "%s sends scores in %s on %+v, and %s has %+v", c.bank.name, id, d, b.name, other.agreement)
 		}
 	}
 	if len(c.own.scored) > d.maxRuns {
@@ -62,19 +62,19 @@ func (w *world) checkStatus(p *period) {
 		return
 	}
 	view, fold := w.status(p)
-	undone := func(b *bank) bool { return !b.liar && fold.Last(b.name).State != schema.MonthDone }
+	undone := func(b *bank) bool { return !b.malicious && fold.Last(b.name).State != schema.MonthDone }
 	if w.finished(p) && !slices.ContainsFunc(w.participants(p), undone) && view.Phase != month.PhaseDone {
 		violate("finality", "all honest banks have announced the results of %s, which is %+v", p.name, view)
 	}
 	for i, b := range w.members(w.latest(p)) {
 		shown, own := view.Banks[i], b.months[p]
-		if b.liar {
+		if b.malicious {
 			continue
 		}
-		if (shown.Standing == month.Ready || shown.Standing == month.Starting) && w.now >= own.alive+month.Lease {
+		if (shown.Standing == month.Ready || shown.Standing == month.Starting) && w.now >= own.lastActive+month.Lease {
 			violate("readiness", "%s counts as ready for %s, long after its last call", b.name, p.name)
 		}
-		calls := slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.own != own })
+		calls := slices.DeleteFunc(slices.Clone(w.running), func(c *invocation) bool { return c.own != own })
 		doesItsPart := len(calls) == 1 && b.edition == len(w.editions) && !own.disks[1].record.Exists()
 		// A new invocation sends no heartbeat until the next tick.
 		audible := doesItsPart && (calls[0].beating || !calls[0].pulse.Due(calls[0].clock()))
@@ -90,8 +90,8 @@ func (w *world) checkRetries(p *period) {
 	const maxRounds = 8 // restarts allowed for earlier faults to settle
 	for range maxRounds {
 		before := len(p.log)
-		w.calls = nil
-		w.timer()
+		w.running = nil
+		w.fireTimers()
 		w.settle()
 		if len(p.log) == before {
 			return
@@ -106,7 +106,7 @@ func (w *world) obstacle(p *period) string {
 	d, terms := w.latest(p), w.terms(p, len(w.editions))
 	terms.Retries = true
 	members := w.members(d)
-	if d.deadline < w.now+patience {
+	if d.deadline < w.now+livenessTimeout {
 		return "its deadline"
 	}
 	for _, b := range members {
@@ -123,7 +123,7 @@ func (w *world) obstacle(p *period) string {
 	}
 	for _, b := range members {
 		own := b.months[p].disks[0]
-		bound := &seat{deal: w.deal(p, max(1, int(own.record.Attempt.Edition))), data: own.data}
+		bound := &seat{agreement: w.agreement(p, max(1, int(own.record.Attempt.Edition))), data: own.data}
 		if !w.retries && terms.Owns(own.record.Session) && (w.outdated(b, p, bound) || own.data.export.misfit) {
 			return "a fault after the point of no return"
 		}
@@ -132,7 +132,7 @@ func (w *world) obstacle(p *period) string {
 	claims := func(b *bank) bool {
 		last := fold.Last(b.name)
 		scores := []schema.MonthState{schema.MonthSent, schema.MonthDone, schema.MonthSpent}
-		return b.liar && terms.Owns(last.Session) && slices.Contains(scores, last.State)
+		return b.malicious && terms.Owns(last.Session) && slices.Contains(scores, last.State)
 	}
 	missed := func(b *bank) bool { return b.dead && view.StandingOf(b.name) != month.Absent }
 	if slices.ContainsFunc(members, claims) && slices.ContainsFunc(members, missed) {
@@ -157,7 +157,7 @@ func (w *world) spoiled(p *period, id string) bool {
 		own, disk := s.seat(b.name), b.months[p].disks[0]
 		passed := own.heads >= scoresRound || (!w.retries && own.heads > 0)
 		if own.heads == rounds && disk.data == own.data && slices.Contains(disk.sent, id) {
-			return own.deal.without != w.latest(p).without
+			return own.agreement.without != w.latest(p).without
 		}
 		byTwin := (disk.record.Session != id && own.data != w.inputs(b, p)) ||
 			(disk.record.Session == id && disk.data != own.data)

@@ -15,7 +15,7 @@ import (
 func quietWorld() (*world, *period) {
 	w := newWorld(0, "", make(map[string]int))
 	w.retries = true
-	w.banks[0].liar = true
+	w.banks[0].malicious = true
 	w.openMonth("2030-01")
 	p := w.open[0]
 	p.first.deadline = w.now + 20*day
@@ -43,11 +43,11 @@ func TestLastingFaultsDoNotFillTheLog(t *testing.T) {
 			long.NoRace(t)
 			w, p := quietWorld()
 			for ; w.now < p.first.deadline; w.now += hour {
-				w.timer()
+				w.fireTimers()
 				for moved := true; moved; {
 					c.fault(w, p)
 					moved = false
-					for _, call := range w.calls {
+					for _, call := range w.running {
 						moved = call.turn() || moved
 					}
 				}
@@ -67,7 +67,7 @@ func TestLastingFaultsDoNotFillTheLog(t *testing.T) {
 
 // Without beginning a session, a malicious bank cannot make honest banks exit or appear to be
 // delaying the month.
-func TestProvokedBanksAreNotAwaited(t *testing.T) {
+func TestFalseEventsDoNotStopOrBlameHonestBanks(t *testing.T) {
 	w, p := quietWorld()
 	w.banks[0].months[p].export.missing = true
 	terms := w.terms(p, 1)
@@ -78,11 +78,11 @@ func TestProvokedBanksAreNotAwaited(t *testing.T) {
 		w.settle()
 		view, _ := w.status(p)
 		awaited := slices.ContainsFunc(view.Banks[1:], func(b month.Bank) bool { return b.Awaited })
-		if awaited || len(w.calls) != len(w.banks)-1 {
-			t.Fatalf("%d calls after %s: %+v", len(w.calls), state, view)
+		if awaited || len(w.running) != len(w.banks)-1 {
+			t.Fatalf("%d calls after %s: %+v", len(w.running), state, view)
 		}
 	}
-	w.timer()
+	w.fireTimers()
 	for attempt := 1; attempt < 50; attempt++ {
 		id := terms.SessionOf(attempt)
 		say(schema.MonthSpent, id)
@@ -93,8 +93,8 @@ func TestProvokedBanksAreNotAwaited(t *testing.T) {
 
 // quietAbsenceWorld returns a world with four banks and one month past its start_by. The first bank
 // may be malicious.
-func quietSparingWorld() (*world, *period) {
-	w := newSparingWorld(0, "", make(map[string]int))
+func quietAbsenceWorld() (*world, *period) {
+	w := newAbsenceWorld(0, "", make(map[string]int))
 	w.banks = w.banks[:4]
 	w.threshold = 1
 	w.openMonth("2030-01")
@@ -107,17 +107,17 @@ func quietSparingWorld() (*world, *period) {
 
 // A malicious bank makes all invocations exit, then becomes ready while one bank has yet to
 // restart. That bank must not be excluded.
-func TestEndedCallIsNoAbsence(t *testing.T) {
+func TestExitedBankIsNotExcluded(t *testing.T) {
 	for _, lie := range []string{"a failure", "scores"} {
-		w, p := quietSparingWorld()
+		w, p := quietAbsenceWorld()
 		terms := w.terms(p, 1)
 		say := func(state schema.MonthState, id string) {
 			event := terms.Event(state, id, w.now)
 			p.log = append(p.log, entry{Record: month.Record{From: "a", Event: &event}})
 		}
 		liar := p.session(terms.Session).seat("a")
-		for w.timer(); liar.heads < acceptRound; {
-			pick(w, w.calls).turn()
+		for w.fireTimers(); liar.heads < acceptRound; {
+			pick(w, w.running).turn()
 		}
 		if lie == "scores" {
 			say(schema.MonthSent, terms.Session)
@@ -125,8 +125,8 @@ func TestEndedCallIsNoAbsence(t *testing.T) {
 		w.die(w.banks[0])
 		p.abort(terms.Session, "a", liar.slots, "refused")
 		w.settle()
-		if len(w.calls) > 0 {
-			t.Fatalf("%s: %d calls go on", lie, len(w.calls))
+		if len(w.running) > 0 {
+			t.Fatalf("%s: %d calls go on", lie, len(w.running))
 		}
 		say(schema.MonthReady, terms.SessionOf(2))
 		w.banks[0].dead = false
@@ -137,7 +137,7 @@ func TestEndedCallIsNoAbsence(t *testing.T) {
 			w.settle()
 			w.tick(hour / 2)
 		}
-		w.timer()
+		w.fireTimers()
 		w.settle()
 		if view, _ := w.status(p); len(view.Names(month.Done)) != len(w.banks) {
 			t.Errorf("%s: %+v", lie, view)
@@ -148,7 +148,7 @@ func TestEndedCallIsNoAbsence(t *testing.T) {
 // A malicious bank makes another exhaust its event quota. The victim must not be excluded after it
 // restarts.
 func TestThrottledBankIsNotLeftOut(t *testing.T) {
-	w, p := quietSparingWorld()
+	w, p := quietAbsenceWorld()
 	c := w.start(w.banks[3], p, step.Run, 0)
 	for attempt := 1; attempt <= 40; attempt++ {
 		p.abort(w.terms(p, 1).SessionOf(attempt), "a", 0, "")
@@ -156,7 +156,7 @@ func TestThrottledBankIsNotLeftOut(t *testing.T) {
 	}
 	c.memory.Stopping = true
 	w.settle()
-	w.timer()
+	w.fireTimers()
 	for range 24 {
 		w.settle()
 		w.tick(hour / 2)
@@ -167,11 +167,11 @@ func TestThrottledBankIsNotLeftOut(t *testing.T) {
 }
 
 // Heartbeats must continue during loading, which at a large bank can outlast the grace period.
-func TestRestartedBankBeatsWhileItLoads(t *testing.T) {
-	w, p := quietSparingWorld()
+func TestRestartedBankSendsHeartbeatsWhileLoading(t *testing.T) {
+	w, p := quietAbsenceWorld()
 	w.start(w.banks[3], p, step.Run, 0)
 	w.settle()
-	w.calls = nil
+	w.running = nil
 	c := w.start(w.banks[3], p, step.Run, 0)
 	for c.pending == nil || c.pending.Kind != step.Load {
 		c.turn()
@@ -185,15 +185,15 @@ func TestRestartedBankBeatsWhileItLoads(t *testing.T) {
 // A late bank must learn that it missed the first run, even after a repeat was scheduled and
 // cancelled.
 func TestLatecomerAfterAnUndoneRepeat(t *testing.T) {
-	w, p := quietSparingWorld()
+	w, p := quietAbsenceWorld()
 	w.die(w.banks[3])
 	repeat := p.first
 	repeat.run++
 	repeat.maxRuns++
-	for _, d := range []deal{p.first, repeat, p.first} {
-		w.editions = append(w.editions, map[*period]deal{p: d})
+	for _, d := range []agreement{p.first, repeat, p.first} {
+		w.editions = append(w.editions, map[*period]agreement{p: d})
 		w.joinAll()
-		w.timer()
+		w.fireTimers()
 		for range 8 {
 			w.settle()
 			w.tick(hour / 2)
@@ -210,11 +210,11 @@ func TestLatecomerAfterAnUndoneRepeat(t *testing.T) {
 // An aborted attempt stays current if a bank claims to have sent scores. A silent member must not
 // then trigger another abort.
 func TestClosedAttemptGetsNoMoreAborts(t *testing.T) {
-	w, p := quietSparingWorld()
+	w, p := quietAbsenceWorld()
 	terms := w.terms(p, 1)
 	s := p.session(terms.Session)
-	for w.timer(); s.seat("a").heads < acceptRound; {
-		pick(w, w.calls).turn()
+	for w.fireTimers(); s.seat("a").heads < acceptRound; {
+		pick(w, w.running).turn()
 	}
 	w.die(w.banks[3])
 	p.abort(terms.Session, "b", s.seat("b").slots, "")

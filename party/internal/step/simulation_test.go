@@ -23,7 +23,7 @@ var (
 func TestSimulation(t *testing.T) { simulate(t, newWorld, *years) }
 
 // TestSimulationOfAbsence adds start_by, banks that die, and servers that withhold events.
-func TestSimulationOfAbsence(t *testing.T) { simulate(t, newSparingWorld, *years) }
+func TestSimulationOfAbsence(t *testing.T) { simulate(t, newAbsenceWorld, *years) }
 
 // TestSimulationOfClocks adds clock skew at the banks and the log. It simulates a fifth as many
 // years.
@@ -108,7 +108,7 @@ func TestSimulationFindsDefects(t *testing.T) {
 		historyNotCompared: {"alarms", 5},
 		trustedEditions:    {"blame", 34},
 	})
-	findDefects(t, newSparingWorld, map[defect]finding{
+	findDefects(t, newAbsenceWorld, map[defect]finding{
 		nobodySpared:    {"liveness", 0},
 		startByIgnored:  {"exclusion", 0},
 		silentWhileBusy: {"exclusion", 14},
@@ -138,12 +138,12 @@ func findDefects(t *testing.T, newWorld worldMaker, findings map[defect]finding)
 func newWorld(seed int, d defect, counts map[string]int) *world {
 	w := &world{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), defect: d, now: 1 << 30, counts: counts}
 	w.retries = w.IntN(5) > 0
-	w.editions = []map[*period]deal{{}}
+	w.editions = []map[*period]agreement{{}}
 	n := 3 + w.IntN(5)
 	liars := w.IntN(1 + max(1, (n-2)/2))
 	for i := range n {
 		name := string(rune('a' + i))
-		w.banks = append(w.banks, &bank{name: name, edition: 1, liar: i < liars, months: make(map[*period]*bankMonth)})
+		w.banks = append(w.banks, &bank{name: name, edition: 1, malicious: i < liars, months: make(map[*period]*bankMonth)})
 	}
 	return w
 }
@@ -163,12 +163,12 @@ func (w *world) runYear() (found *violation) {
 		pace := (1 + w.IntN(12)) * len(w.banks)
 		for range w.IntN(40) {
 			w.fault()
-			for turns := w.IntN(pace); turns > 0 && len(w.calls) > 0; turns-- {
-				pick(w, w.calls).turn()
+			for turns := w.IntN(pace); turns > 0 && len(w.running) > 0; turns-- {
+				pick(w, w.running).turn()
 			}
 		}
 		if m == 12 || w.IntN(4) > 0 { // otherwise the month overlaps with the next
-			w.calm()
+			w.finishMonths()
 		}
 	}
 	return nil
@@ -214,7 +214,7 @@ func (w *world) fault() {
 	}
 	switch kind {
 	case "timer":
-		w.timer()
+		w.fireTimers()
 	case "time":
 		w.tick(w.Int64N(10 * hour))
 	case "status":
@@ -249,11 +249,11 @@ func (w *world) fault() {
 	case "mapping":
 		own.broken = w.IntN(3) == 0
 	case "lie":
-		w.lie(pick(w, w.banks[:2]), p)
+		w.misbehave(pick(w, w.banks[:2]), p)
 	}
 }
 
-func (w *world) timer() {
+func (w *world) fireTimers() {
 	for _, p := range w.open {
 		for _, b := range w.banks {
 			w.start(b, p, step.Run, 0)
@@ -268,10 +268,10 @@ func (w *world) joinAll() {
 }
 
 func (w *world) interrupt(gently bool) {
-	if len(w.calls) == 0 {
+	if len(w.running) == 0 {
 		return
 	}
-	c := pick(w, w.calls)
+	c := pick(w, w.running)
 	if gently && c.memory.Loaded && !c.inSession {
 		c.memory.Stopping = true
 	} else {
@@ -309,8 +309,8 @@ func (w *world) invite(p *period, b *bank) {
 }
 
 // misbehave makes b, if malicious, publish a random event or abort an attempt without cause.
-func (w *world) lie(b *bank, p *period) {
-	if !b.liar {
+func (w *world) misbehave(b *bank, p *period) {
+	if !b.malicious {
 		return
 	}
 	w.counts["lies"]++
@@ -343,7 +343,7 @@ func (w *world) repair(p *period) {
 		own := b.months[p]
 		own.broken = false
 		record := &own.disks[0].record
-		locked := slices.ContainsFunc(w.calls, func(c *call) bool { return c.disk == &own.disks[0] })
+		locked := slices.ContainsFunc(w.running, func(c *invocation) bool { return c.disk == &own.disks[0] })
 		shown := record.Alarms != nil && record.Export == fmt.Sprint(own.export.version, "/", w.latest(p).codes)
 		switch {
 		case own.export.missing, own.export.misfit, own.export.alarms && (!shown || locked):
@@ -359,7 +359,7 @@ func (w *world) repair(p *period) {
 func (w *world) settle() {
 	for range 2000 {
 		moved := false
-		calls := w.calls
+		calls := w.running
 		for _, i := range w.Perm(len(calls)) {
 			moved = calls[i].turn() || moved
 		}
@@ -371,34 +371,34 @@ func (w *world) settle() {
 }
 
 // livenessTimeout is how long a month may take to finish once faults have stopped.
-const patience = 8 * day
+const livenessTimeout = 8 * day
 
 // finishMonths stops the faults and checks that the daily timers alone finish every open month that
 // can still finish.
-func (w *world) calm() {
+func (w *world) finishMonths() {
 	if w.trace != nil {
 		w.trace("== calm")
 	}
-	for _, c := range w.calls {
+	for _, c := range w.running {
 		if c.disk != &c.own.disks[0] {
 			w.kill(c)
 		} else if c.pending != nil {
 			c.turn()
 		}
 	}
-	w.calmAbsence()
-	w.calmClocks()
+	w.endAbsenceFaults()
+	w.endClockFaults()
 	w.joinAll()
 	obstacles := make(map[*period]string)
 	for _, p := range w.open {
 		w.repair(p)
 		obstacles[p] = w.obstacle(p)
 	}
-	owed := func(p *period) bool { return obstacles[p] == "" && !w.finished(p) }
-	keepWaiting := func(waited int64) bool { return waited < patience && slices.ContainsFunc(w.open, owed) }
+	mustFinish := func(p *period) bool { return obstacles[p] == "" && !w.finished(p) }
+	keepWaiting := func(waited int64) bool { return waited < livenessTimeout && slices.ContainsFunc(w.open, mustFinish) }
 	for waited := int64(0); waited == 0 || keepWaiting(waited); waited += 2 * hour {
 		if waited%day == 0 {
-			w.timer()
+			w.fireTimers()
 		}
 		w.settle()
 		w.tick(2 * hour)
@@ -408,7 +408,7 @@ func (w *world) calm() {
 		case w.finished(p):
 			w.counts["months finished"]++
 			w.counts["of them without a bank"] += min(1, len(view.Banks)-len(w.participants(p)))
-		case owed(p):
+		case mustFinish(p):
 			violate("liveness", "%s does not finish: %+v", p.name, view)
 		default:
 			w.counts[fmt.Sprintf("months stopped by %s (several attempts: %t)", obstacles[p], w.retries)]++
@@ -417,5 +417,5 @@ func (w *world) calm() {
 	w.revive()
 	w.open = nil
 	w.deceived = false
-	w.calls = nil
+	w.running = nil
 }

@@ -22,11 +22,11 @@ type world struct {
 	*rand.Rand
 	defect   defect
 	now      int64
-	retries  bool               // several attempts are allowed (invitation version 2)
-	editions []map[*period]deal // for each edition, the terms of months that have been amended
+	retries  bool                    // several attempts are allowed (invitation version 2)
+	editions []map[*period]agreement // for each edition, the terms of months that have been amended
 	banks    []*bank
 	open     []*period
-	calls    []*call
+	running  []*invocation
 	counts   map[string]int
 	trace    func(format string, args ...any) // logs each step, if non-nil
 
@@ -39,7 +39,7 @@ type world struct {
 
 // agreement holds a month's terms in one edition. Bank codes and parameters are modelled as version
 // numbers.
-type deal struct {
+type agreement struct {
 	manifest
 	codes   int
 	startBy int64
@@ -55,7 +55,7 @@ type manifest struct {
 // period is a simulated month with its log entries and sessions.
 type period struct {
 	name     string
-	first    deal
+	first    agreement
 	log      []entry
 	sessions map[string]*session
 }
@@ -67,31 +67,31 @@ type entry struct {
 }
 
 type bank struct {
-	name    string
-	edition int
-	liar    bool
-	labels  int
-	visible bool
-	months  map[*period]*bankMonth
+	name      string
+	edition   int
+	malicious bool
+	labels    int
+	visible   bool
+	months    map[*period]*bankMonth
 
-	dead      bool     // the bank is down and starts no invocations
-	busyUntil int64    // time until which a long round occupies the bank
-	deafTo    []string // banks whose events and aborts the servers hide from this one
+	dead          bool     // the bank is down and starts no invocations
+	busyUntil     int64    // time until which a long round occupies the bank
+	hiddenSenders []string // banks whose events and aborts the servers hide from this one
 
-	skew   int64 // seconds by which the bank's clock is ahead of world.now
-	astray bool  // treated as dead, but still running with a wrong clock
+	skew               int64 // seconds by which the bank's clock is ahead of world.now
+	runsWithWrongClock bool  // treated as dead, but still running with a wrong clock
 }
 
 // bankMonth is a bank's state for one month.
 type bankMonth struct {
-	export   export
-	broken   bool    // the bank's mapping file is unreadable
-	disks    [2]disk // disks[1] belongs to a second installation of the bank (its twin)
-	accepted map[string]bool
-	released map[export]bool // exports used in a recorded run
-	scored   []string        // sessions in which the bank sent scores
-	waited   map[string]bool // sessions announced as "starting" outside a dry run
-	alive    int64           // highest clock reading at any turn in step.Run mode
+	export     export
+	broken     bool    // the bank's mapping file is unreadable
+	disks      [2]disk // disks[1] belongs to a second installation of the bank (its twin)
+	accepted   map[string]bool
+	released   map[export]bool // exports used in a recorded run
+	scored     []string        // sessions in which the bank sent scores
+	waited     map[string]bool // sessions announced as "starting" outside a dry run
+	lastActive int64           // highest clock reading at any turn in step.Run mode
 }
 
 type export struct {
@@ -128,21 +128,21 @@ func violate(invariant, format string, args ...any) {
 
 func pick[T any](w *world, from []T) T { return from[w.IntN(len(from))] }
 
-func (w *world) deal(p *period, edition int) deal {
+func (w *world) agreement(p *period, edition int) agreement {
 	if d, found := w.editions[edition-1][p]; found {
 		return d
 	}
 	return p.first
 }
 
-func (w *world) latest(p *period) deal { return w.deal(p, len(w.editions)) }
+func (w *world) latest(p *period) agreement { return w.agreement(p, len(w.editions)) }
 
-func (w *world) members(d deal) []*bank {
+func (w *world) members(d agreement) []*bank {
 	return slices.DeleteFunc(slices.Clone(w.banks), func(b *bank) bool { return b.name == d.without })
 }
 
 func (w *world) terms(p *period, edition int) month.Terms {
-	d := w.deal(p, edition)
+	d := w.agreement(p, edition)
 	t := month.Terms{
 		Month: p.name, Session: fmt.Sprint("run-", p.name, "-", d.run), Deadline: d.deadline,
 		Retries: w.retries && w.defect != singleAttempt, Edition: uint32(edition),
@@ -158,7 +158,7 @@ func (w *world) terms(p *period, edition int) month.Terms {
 	}
 	t.Digest = sha256.Sum256(fmt.Append(nil, d))
 	if w.threshold > 0 {
-		return w.sparing(t, d)
+		return w.withAbsence(t, d)
 	}
 	return t
 }
@@ -197,12 +197,12 @@ type session struct {
 }
 
 type seat struct {
-	heads   int // number of heads written, excluding aborts
-	slots   int
-	deal    deal
-	absent  schema.Members
-	data    data
-	scoreAt int // log index of the member's head in scoresRound
+	heads     int // number of heads written, excluding aborts
+	slots     int
+	agreement agreement
+	absent    schema.Members
+	data      data
+	scoreAt   int // log index of the member's head in scoresRound
 }
 
 type abort struct {
@@ -237,7 +237,7 @@ func (p *period) abort(id, from string, round int, code string) {
 }
 
 // progress returns the number of complete rounds, and whether an abort has ended the session.
-func (s *session) progress(members []*bank, deafTo ...string) (complete int, aborted bool) {
+func (s *session) progress(members []*bank, hiddenSenders ...string) (complete int, aborted bool) {
 	complete = rounds
 	end := 0
 	for _, b := range members {
@@ -246,6 +246,6 @@ func (s *session) progress(members []*bank, deafTo ...string) (complete int, abo
 	}
 	return complete, slices.ContainsFunc(s.aborts, func(a abort) bool {
 		member := slices.ContainsFunc(members, func(b *bank) bool { return b.name == a.from })
-		return member && !slices.Contains(deafTo, a.from) && (complete < rounds || a.at < end)
+		return member && !slices.Contains(hiddenSenders, a.from) && (complete < rounds || a.at < end)
 	})
 }

@@ -139,7 +139,7 @@ func TestSweepSparesForeignFolders(t *testing.T) {
 
 // Erase must keep folders that a user has renamed, even if symlinks with the old names point to
 // them.
-func TestEraseSparesWhatItListsAsForeign(t *testing.T) {
+func TestEraseKeepsRenamedFolders(t *testing.T) {
 	const record, run = `{"version":1,"export":"e"}`, `{"bank":"a","session":"run-2026-10"}`
 	b := newBank(t, map[string]string{
 		"data/2026-10.legal/a/monthly.json": record, "scores/SAR/run.json": run, "disk/a/monthly.json": record,

@@ -93,7 +93,7 @@ func TestBackslashes(t *testing.T) {
 
 // Without Reopen, backslashes are interpreted row by row. Stored input files are read this way and
 // must yield the values that earlier runs used.
-func TestRowsAreJudgedSinglyWithoutReopen(t *testing.T) {
+func TestEscapesAreDetectedPerRowWithoutReopen(t *testing.T) {
 	text := header + strings.ReplaceAll(`1,a\,b,2,x/1,a\\b,2,x/1,a\,2,x/1,a\,b,2,C:\dir/`, "/", "\n")
 	r, err := NewReader("t", strings.NewReader(text), Options{})
 	if err != nil {

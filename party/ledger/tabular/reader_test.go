@@ -140,7 +140,7 @@ func TestDoubtfulRowsAreErrors(t *testing.T) {
 	}
 }
 
-func TestClientOutput(t *testing.T) {
+func TestSQLClientOutput(t *testing.T) {
 	for _, line := range []string{
 		"Completion time: 2026-11-02T09:15:02.1234567+01:00", "Changed database context to 'dwh'.", "1> go",
 		"SQL> spool off", "SQL> select a, b from t;", "Elapsed: 00:00:00.01", "3 rows selected.",

@@ -153,7 +153,7 @@ func TestCompletionScripts(t *testing.T) {
 
 // --config accepts a folder containing config.yaml. That file supplies the default session unless
 // the invocation selects another.
-func TestFolderAndItsSession(t *testing.T) {
+func TestConfigFolderAndDefaultSession(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const text = "version: 1\nname: a\nidentity: i\nconsortium: c\nservers: [tls://h:1]\nsession: s.yaml\n"
 	if err := errors.Join(os.Mkdir("a", 0o700), os.WriteFile("a/config.yaml", []byte(text), 0o600)); err != nil {

@@ -145,7 +145,7 @@ func (d describedFlags) table(command *kong.Node) (text string) {
 }
 
 func flagRow(command *kong.Node, f *kong.Flag) string {
-	name, usual := "--"+f.Name, ""
+	name, defaultText := "--"+f.Name, ""
 	if f.Short != 0 {
 		name = "-" + string(f.Short) + ", " + name
 	}
@@ -153,23 +153,23 @@ func flagRow(command *kong.Node, f *kong.Flag) string {
 		name += " " + cmp.Or(strings.Trim(strings.ReplaceAll(f.Enum, ",", "|"), "|"), f.PlaceHolder, placeholder(f))
 	}
 	if f.Required {
-		usual = "required"
+		defaultText = "required"
 		for _, other := range command.Flags {
 			excludes := slices.ContainsFunc(f.Xor, func(x string) bool { return slices.Contains(other.Xor, x) })
 			if other != f && other.Required && excludes {
-				usual += ", or `--" + other.Name + "`"
+				defaultText += ", or `--" + other.Name + "`"
 			}
 		}
 	}
-	return valueRow(name, usual, f.Value)
+	return valueRow(name, defaultText, f.Value)
 }
 
-func valueRow(name, usual string, v *kong.Value) string {
+func valueRow(name, defaultText string, v *kong.Value) string {
 	if v.Default != "" {
-		usual = "`" + v.Default + "`"
+		defaultText = "`" + v.Default + "`"
 	}
 	help := strings.NewReplacer("<", "&lt;", "*", `\*`, "|", `\|`, configHelp, "").Replace(v.Help)
-	return fmt.Sprintf("| `%s` | %s | %s |\n", strings.ReplaceAll(name, "|", `\|`), usual, help)
+	return fmt.Sprintf("| `%s` | %s | %s |\n", strings.ReplaceAll(name, "|", `\|`), defaultText, help)
 }
 
 // placeholder returns a generic value name for a flag that does not declare one.

@@ -14,7 +14,7 @@ import (
 )
 
 // Errors for a paused party or an ended session must not be reworded as an interruption.
-func TestStoppedParty(t *testing.T) {
+func TestExplainInterruption(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupt signal received"))
 	pause := &riskprop.Paused{Name: "alice", Where: "round 0 (agree) of keys", Cause: context.Cause(ctx)}

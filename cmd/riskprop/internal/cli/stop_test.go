@@ -19,7 +19,7 @@ import (
 
 // If demo is interrupted or its standard output fails, in any phase, it reports the cause and
 // leaves no files.
-func TestStopped(t *testing.T) {
+func TestInterruptedDemoLeavesNoFiles(t *testing.T) {
 	long.Gate(t)
 	cause := errors.New("the operator has had enough")
 	for name, at := range map[string]string{
@@ -59,7 +59,7 @@ func TestStopped(t *testing.T) {
 }
 
 // The gen and plain commands check for cancellation before writing files.
-func TestStoppedBeforeItBegins(t *testing.T) {
+func TestCancelledBeforeStart(t *testing.T) {
 	clitest.ChdirTemp(t)
 	if got := clitest.Run(t, "gen", "--out=data"); got.Status != cli.StatusOK {
 		t.Fatal(got)

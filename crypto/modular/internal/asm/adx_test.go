@@ -93,14 +93,14 @@ var (
 
 // isSecret reports whether operand may hold secret data. All memory outside the stack frame is
 // treated as secret, as are the arguments k0, index and subtract.
-func (s secrets) of(operand string) bool {
+func (s secrets) isSecret(operand string) bool {
 	if m := adxArgument.FindStringSubmatch(operand); m != nil {
 		return m[1] == "k0" || m[1] == "index" || m[1] == "subtract"
 	}
 	return s[operand] || (!adxFrame.MatchString(operand) && adxMemory.MatchString(operand))
 }
 
-func (s secrets) any(operands ...string) bool { return slices.ContainsFunc(operands, s.of) }
+func (s secrets) anySecret(operands ...string) bool { return slices.ContainsFunc(operands, s.isSecret) }
 
 // leaks runs a taint analysis over all control-flow paths of f and returns the leaks in instruction
 // order.
@@ -117,7 +117,7 @@ func (f *adxFunction) leaks() []string {
 		if leak := s.step(f.code[i]); leak != "" {
 			found[i] = fmt.Sprintf("%v: %s", f.code[i], leak)
 		}
-		for _, next := range f.next(i) {
+		for _, next := range f.successors(i) {
 			merged := maps.Clone(s)
 			maps.Copy(merged, before[next])
 			if before[next] == nil || len(merged) > len(before[next]) {
@@ -133,7 +133,7 @@ func (f *adxFunction) leaks() []string {
 	return leaks
 }
 
-func (f *adxFunction) next(i int) []int {
+func (f *adxFunction) successors(i int) []int {
 	switch in := f.code[i]; {
 	case in.op == "RET":
 		return nil
@@ -155,7 +155,7 @@ func (s secrets) set(name string, secret bool) {
 // is one.
 func (s secrets) step(in adxInstruction) string {
 	for _, operand := range in.operands {
-		if m := adxMemory.FindStringSubmatch(operand); m != nil && s.any(m[1], m[2]) {
+		if m := adxMemory.FindStringSubmatch(operand); m != nil && s.anySecret(m[1], m[2]) {
 			return "address from digits"
 		}
 	}
@@ -164,8 +164,8 @@ func (s secrets) step(in adxInstruction) string {
 		last = in.operands[n-1]
 	}
 	same := len(in.operands) == 2 && in.operands[0] == last
-	sources := s.any(in.operands...)
-	carry := func(flags bool) { // propagates taint to the destination and both flags
+	sources := s.anySecret(in.operands...)
+	propagate := func(flags bool) { // propagates taint to the destination and both flags
 		secret := sources || flags
 		s.set(last, secret)
 		s.set("carry", secret)
@@ -178,14 +178,14 @@ func (s secrets) step(in adxInstruction) string {
 			return "branch on digits"
 		}
 	case "MOVQ", "MOVOU":
-		s.set(last, s.of(in.operands[0]))
+		s.set(last, s.isSecret(in.operands[0]))
 	case "LEAQ":
 		s.set(last, false) // secret addresses are reported above
 	case "CMPQ", "TESTQ":
 		s.set("carry", sources)
 		s.set("zero", sources)
 	case "MULXQ":
-		secret := s.any(in.operands[0], "DX")
+		secret := s.anySecret(in.operands[0], "DX")
 		s.set(in.operands[1], secret)
 		s.set(last, secret)
 	case "ADCXQ", "ADOXQ":
@@ -193,19 +193,19 @@ func (s secrets) step(in adxInstruction) string {
 		s.set(last, secret)
 		s.set("carry", secret)
 	case "ADDQ", "SUBQ", "ANDQ", "NEGQ", "IMULQ", "SHLQ", "SHRQ", "SARQ":
-		carry(false)
+		propagate(false)
 	case "ADCQ":
-		carry(s["carry"])
+		propagate(s["carry"])
 	case "SBBQ":
 		if same {
 			sources = false
 		}
-		carry(s["carry"])
+		propagate(s["carry"])
 	case "XORQ":
 		if same {
 			sources = false
 		}
-		carry(false)
+		propagate(false)
 	case "PXOR":
 		s.set(last, sources && !same)
 	case "PAND", "POR", "PUNPCKLQDQ":

@@ -10,7 +10,7 @@ import (
 // The assembly must match the reference in its intermediate column sums, not just in the final
 // result.
 func TestColumns(t *testing.T) {
-	m := interpreted(t)
+	m := newInterpreter(t)
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))
 		mod := newModuli(n, s.moduli(n))
@@ -40,7 +40,7 @@ func TestColumns(t *testing.T) {
 // Multiplication modulo N² subtracts a Montgomery quotient from an intermediate sum. Squaring
 // doubles the sum first, so shifts of both 0 and 1 are tested.
 func TestSubtractQuotient(t *testing.T) {
-	m := interpreted(t)
+	m := newInterpreter(t)
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))
 		mod := newModuli(n, s.moduli(n))
@@ -49,7 +49,7 @@ func TestSubtractQuotient(t *testing.T) {
 			got := make([]uint64, Scratch(n))
 			Product(got, x, x)
 			want, by := slices.Clone(got), (*vector)(slices.Repeat([]uint64{shift}, Lanes))
-			m.must("quotientIFMA", buffer{got, readWrite}, buffer{q, readOnly}, buffer{offset, readOnly}, buffer{by[:], readOnly})
+			m.mustCall("quotientIFMA", buffer{got, readWrite}, buffer{q, readOnly}, buffer{offset, readOnly}, buffer{by[:], readOnly})
 			quotientReference(want, q, offset, by)
 			if !slices.Equal(got, want) {
 				t.Errorf("%d digits: got columns %x, want %x", n, got, want)
@@ -88,7 +88,7 @@ func checkReduction(t *testing.T, m *machine, mod moduli, columns []uint64) {
 // modulus and quotient is heavyDigit, whose square has near-maximal high and low halves. The
 // interpreter reports any overflow.
 func TestLargestSums(t *testing.T) {
-	m := interpreted(t)
+	m := newInterpreter(t)
 	for n := block; n <= MaxDigits; n += block {
 		heavy := slices.Repeat([]uint64{heavyDigit}, n*Lanes)
 		k0 := new([Lanes]uint64)
@@ -153,7 +153,7 @@ func forceQuotient(columns, modulus []uint64) {
 // should need about three quarters as many multiplications as a general product. The instruction
 // count must not depend on the operands.
 func TestInstructionsExecuted(t *testing.T) {
-	m := interpreted(t)
+	m := newInterpreter(t)
 	way := m.implementation()
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))
@@ -173,14 +173,14 @@ func TestInstructionsExecuted(t *testing.T) {
 				n, mul.instructions, other.instructions)
 		}
 		ratio := func(x, y int) float64 { return float64(x) / float64(y) }
-		share, waits := ratio(mul.multiplies, mul.vectors), ratio(mul.waits, mul.multiplies)
+		share, waits := ratio(mul.multiplies, mul.vectors), ratio(mul.stalls, mul.multiplies)
 		squares := ratio(sqr.multiplies, mul.multiplies)
 		t.Logf("%3d digits: product: %d instructions, %d with vectors, %d multiplications "+
 			"(%.1f %% of those with vectors), of which %.1f %% may wait",
 			n, mul.instructions, mul.vectors, mul.multiplies, 100*share, 100*waits)
 		t.Logf("%3d digits: square: %d instructions, %d with vectors, %d multiplications "+
 			"(%.3f times those of a product), of which %.1f %% may wait",
-			n, sqr.instructions, sqr.vectors, sqr.multiplies, squares, 100*ratio(sqr.waits, sqr.multiplies))
+			n, sqr.instructions, sqr.vectors, sqr.multiplies, squares, 100*ratio(sqr.stalls, sqr.multiplies))
 		if (n >= 40 && (share < 0.8 || waits > 0.01 || squares > 0.76)) || mul.multiplies != 4*n*n {
 			t.Errorf("%d digits: %d multiplications are %.2f of the vector instructions; %.2f of them wait; "+
 				"a square has %.2f times as many", n, mul.multiplies, share, waits, squares)

@@ -16,14 +16,14 @@ type division struct {
 }
 
 func divisions(t *testing.T) []division {
-	m := interpreted(t)
+	m := newInterpreter(t)
 	return []division{
 		{"reference", remaindersReference, divisibilityReference},
 		{"exported", Remainders, Divisibility},
 		{"interpreted assembly", func(z, x, table []uint64) {
-			m.must("remainderIFMA", buffer{z, readWrite}, buffer{x, readOnly}, buffer{table, readOnly})
+			m.mustCall("remainderIFMA", buffer{z, readWrite}, buffer{x, readOnly}, buffer{table, readOnly})
 		}, func(z, table []uint64) {
-			m.must("divisibilityIFMA", buffer{z, readWrite}, buffer{table, readOnly})
+			m.mustCall("divisibilityIFMA", buffer{z, readWrite}, buffer{table, readOnly})
 		}},
 	}
 }
@@ -100,18 +100,18 @@ func TestDivisibility(t *testing.T) {
 
 // Scale must be correct for multipliers from 0 up to its limit of 2^51.
 func TestScale(t *testing.T) {
-	m := interpreted(t)
+	m := newInterpreter(t)
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))
 		mod := newModuli(n, s.moduli(n))
 		digits := vector{0, 1, 1 << 51, 1 << 30, 2, 1<<51 - 1, s.Uint64N(1 << 51), 1 << 20}
-		for kind := range kinds {
+		for kind := range operandKinds {
 			x := s.operands(mod, kind)
 			for _, way := range []struct {
 				name string
 				call func(z []uint64, y *vector, m []uint64, k0 *vector)
 			}{{"reference", scaleReference}, {"exported", Scale}, {"interpreted assembly", func(z []uint64, y *vector, mod []uint64, k0 *vector) {
-				m.must("scaleIFMA", buffer{z, readWrite}, buffer{y[:], readOnly}, buffer{mod, readOnly}, buffer{k0[:], readOnly})
+				m.mustCall("scaleIFMA", buffer{z, readWrite}, buffer{y[:], readOnly}, buffer{mod, readOnly}, buffer{k0[:], readOnly})
 			}}} {
 				z, y := kerneltest.Guard(x), digits
 				way.call(z.Words, &y, mod.m, mod.k0)

@@ -36,12 +36,12 @@ func implementations(t testing.TB) []implementation {
 			func(z, x, m []uint64, k0 *[Lanes]uint64, t []uint64) { reference(z, x, x, m, k0, t) }, pickReference,
 			lookupReference},
 		{"exported", Mul, Sqr, Select, Lookup},
-		interpreted(t).implementation(),
+		newInterpreter(t).implementation(),
 	}
 }
 
 // newInterpreter returns an interpreter loaded with this package's assembly.
-func interpreted(t testing.TB) *machine {
+func newInterpreter(t testing.TB) *machine {
 	t.Helper()
 	text, err := os.ReadFile("ifma_amd64.s")
 	if err != nil {
@@ -72,7 +72,7 @@ func (m *machine) implementation() implementation {
 }
 
 // mustCall is like call but panics on error.
-func (m *machine) must(name string, args ...buffer) {
+func (m *machine) mustCall(name string, args ...buffer) {
 	if err := m.call(name, args...); err != nil {
 		panic(err)
 	}
@@ -80,24 +80,24 @@ func (m *machine) must(name string, args ...buffer) {
 
 func (m *machine) product(t, x, y []uint64) {
 	clear(t)
-	m.must("mulIFMA", buffer{t, readWrite}, buffer{x, readOnly}, buffer{y, readOnly})
+	m.mustCall("mulIFMA", buffer{t, readWrite}, buffer{x, readOnly}, buffer{y, readOnly})
 }
 
 func (m *machine) square(t, x []uint64) {
 	clear(t)
-	m.must("sqrIFMA", buffer{t, readWrite}, buffer{x, readOnly})
+	m.mustCall("sqrIFMA", buffer{t, readWrite}, buffer{x, readOnly})
 }
 
 func (m *machine) reduction(z, t, mod []uint64, k0 *[Lanes]uint64) {
-	m.must("reduceIFMA", buffer{z, writeFirst}, buffer{t, readWrite}, buffer{mod, readOnly}, buffer{k0[:], readOnly})
+	m.mustCall("reduceIFMA", buffer{z, writeFirst}, buffer{t, readWrite}, buffer{mod, readOnly}, buffer{k0[:], readOnly})
 }
 
 func (m *machine) selection(z, table []uint64, index *[Lanes]uint64) {
-	m.must("selectIFMA", buffer{z, writeFirst}, buffer{table, readOnly}, buffer{index[:], readOnly})
+	m.mustCall("selectIFMA", buffer{z, writeFirst}, buffer{table, readOnly}, buffer{index[:], readOnly})
 }
 
 func (m *machine) lookup(z, table []uint64, index *[Lanes]uint64) {
-	m.must("lookupIFMA", buffer{z, writeFirst}, buffer{table, readOnly}, buffer{index[:], readOnly})
+	m.mustCall("lookupIFMA", buffer{z, writeFirst}, buffer{table, readOnly}, buffer{index[:], readOnly})
 }
 
 // dirty returns scratch memory for n-digit operands, with all bits set to expose kernels that
@@ -240,13 +240,13 @@ func repeated(n int, digit uint64) *big.Int {
 func power(bits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(bits)) }
 
 // operandKinds is the number of cases that source.operand can generate.
-const kinds = 9
+const operandKinds = 9
 
 // operand returns an edge-case or random number below 2m, selected by kind.
 func (s source) operand(kind int, m *big.Int) *big.Int {
 	twice := new(big.Int).Lsh(m, 1)
 	one := big.NewInt(1)
-	switch kind % kinds {
+	switch kind % operandKinds {
 	case 0:
 		return new(big.Int)
 	case 1:

@@ -23,13 +23,13 @@ func TestProductsAndSquares(t *testing.T) {
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))
 		m := newModuli(n, s.moduli(n))
-		for i := range kinds {
+		for i := range operandKinds {
 			if n > 50 && !long.Enabled() && i%3 != n/block%3 {
 				continue
 			}
 			x := s.operands(m, i)
-			for j := range kinds {
-				if (n > 50 || (n > 2*block && !long.Enabled())) && (i+j+n/block)%kinds != 0 {
+			for j := range operandKinds {
+				if (n > 50 || (n > 2*block && !long.Enabled())) && (i+j+n/block)%operandKinds != 0 {
 					continue
 				}
 				checkProduct(t, ways, m, x, s.operands(m, j))
@@ -111,8 +111,8 @@ func TestProductsOfAnyOperands(t *testing.T) {
 			}
 		}
 		m := newModuli(n, numbers)
-		x := s.operands(m, rapid.IntRange(0, kinds-1).Draw(t, "x"))
-		y := s.operands(m, rapid.IntRange(0, kinds-1).Draw(t, "y"))
+		x := s.operands(m, rapid.IntRange(0, operandKinds-1).Draw(t, "x"))
+		y := s.operands(m, rapid.IntRange(0, operandKinds-1).Draw(t, "y"))
 		checkProduct(t, ways, m, x, y)
 		checkSquare(t, ways, m, y)
 	})
@@ -247,7 +247,7 @@ func TestLookup(t *testing.T) {
 
 // Digits must return the smallest multiple of the block size for which the Montgomery radix exceeds
 // four times any modulus of the given length.
-func TestSizes(t *testing.T) {
+func TestDigits(t *testing.T) {
 	for bits, want := range map[int]int{
 		1: 10, 64: 10, 518: 10, 519: 20, 1038: 20, 1039: 30, 2048: 40, 3072: 60, 4096: 80, 6144: 120,
 		8192: MaxDigits, 8318: MaxDigits,

@@ -47,10 +47,10 @@ func formOf(op, kinds string) (form, bool) {
 			m.lanes(in, func(int) uint64 { return value })
 		}},
 		"VPCMPEQQ zzk":    {true, compareEqual},
-		"VPADDQ zzz":      {true, addition},
-		"VPADDQ mzz":      {true, addition},
-		"VPANDQ zzz":      {true, conjunction},
-		"VPXORQ zzz":      {true, exclusive},
+		"VPADDQ zzz":      {true, vectorAdd},
+		"VPADDQ mzz":      {true, vectorAdd},
+		"VPANDQ zzz":      {true, vectorAnd},
+		"VPXORQ zzz":      {true, vectorXor},
 		"VPSRLQ izz":      {true, shiftRight},
 		"VPSLLVQ zzz":     {true, shiftLeft},
 		"VPTERNLOGQ imzz": {true, ternary},
@@ -109,7 +109,7 @@ func (m *machine) lanes(in *instruction, f func(l int) uint64) {
 
 // VMOVDQU64 zmm1 {k1}{z}, zmm2: IF k1[j] THEN DEST[j] := SRC[j] ELSE DEST[j] := 0.
 func moveMasked(m *machine, in *instruction) {
-	source, mask := m.getVector(&in.args[0]), m.masks[m.used(masks, &in.args[1])]
+	source, mask := m.getVector(&in.args[0]), m.masks[m.checkedRegister(masks, &in.args[1])]
 	m.lanes(in, func(l int) uint64 { return source[l] * uint64(mask>>l&1) })
 }
 
@@ -133,21 +133,21 @@ func compareEqual(m *machine, in *instruction) {
 }
 
 // VPADDQ zmm1, zmm2, zmm3/m512: DEST[j] := SRC1[j] + SRC2[j].
-func addition(m *machine, in *instruction) {
+func vectorAdd(m *machine, in *instruction) {
 	x, y := m.getVector(&in.args[0]), m.getVector(&in.args[1])
 	m.lanes(in, func(l int) uint64 { return m.plus(x[l], y[l]) })
 	m.counts.largest = max(m.counts.largest, slices.Max(m.vectors[in.args[2].register][:]))
 }
 
 // VPANDQ zmm1, zmm2, zmm3/m512: DEST[j] := SRC1[j] AND SRC2[j].
-func conjunction(m *machine, in *instruction) {
+func vectorAnd(m *machine, in *instruction) {
 	x, y := m.getVector(&in.args[0]), m.getVector(&in.args[1])
 	m.lanes(in, func(l int) uint64 { return x[l] & y[l] })
 }
 
 // VPXORQ zmm1, zmm2, zmm3/m512: DEST[j] := SRC1[j] XOR SRC2[j]. A register XORed with itself gives
 // zero even if it was never written.
-func exclusive(m *machine, in *instruction) {
+func vectorXor(m *machine, in *instruction) {
 	if in.args[0].register == in.args[1].register {
 		m.lanes(in, func(int) uint64 { return 0 })
 		return
@@ -210,15 +210,15 @@ func (m *machine) multiplyAdd(in *instruction, half func(x, y uint64) uint64) {
 	x, y, sums := *m.getVector(&in.args[0]), *m.getVector(&in.args[1]), *m.getVector(&in.args[2])
 	m.counts.multiplies++
 	r := in.args[2].register
-	if m.counts.multiplies-m.last[r] < 8 {
-		m.counts.waits++
+	if m.counts.multiplies-m.lastMultiply[r] < 8 {
+		m.counts.stalls++
 	}
 	for l := range sums {
 		sums[l] = m.plus(sums[l], half(x[l]&digitMask, y[l]&digitMask))
 	}
 	m.setVector(&in.args[2], &sums)
 	m.counts.largest = max(m.counts.largest, slices.Max(sums[:]))
-	m.last[r] = m.counts.multiplies
+	m.lastMultiply[r] = m.counts.multiplies
 }
 
 func lowHalf(x, y uint64) uint64 { return x * y & digitMask }

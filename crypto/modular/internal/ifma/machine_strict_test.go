@@ -8,7 +8,7 @@ import (
 
 // assemblyFunc wraps body in an assembly function whose parameters are an output slice z, an input
 // slice x and a vector pointer k.
-func text(body string) string {
+func assemblyFunc(body string) string {
 	return "// func f(z []uint64, x []uint64, k *[8]uint64)\nTEXT ·f(SB), NOSPLIT, $0-56\n" +
 		strings.ReplaceAll(body, "; ", "\n") + "\n"
 }
@@ -18,7 +18,7 @@ const prologue = "MOVQ z_base+0(FP), DI; MOVQ x_base+24(FP), SI; MOVQ k+48(FP), 
 
 // execute interprets the assembly in body with inputs x and k, and returns its output z.
 func execute(body string, x, k vector) (z vector, err error) {
-	p, err := parse(text(body))
+	p, err := parse(assemblyFunc(body))
 	if err != nil {
 		return z, err
 	}
@@ -28,7 +28,7 @@ func execute(body string, x, k vector) (z vector, err error) {
 }
 
 // The expected results are derived from the instruction definitions in the Intel manual.
-func TestMachineInstructions(t *testing.T) {
+func TestInterpreterInstructions(t *testing.T) {
 	x := vector{1<<52 - 1, 1 << 51, 3, 0, 1<<63 | 2, 5, 6, 7}
 	k := vector{1<<52 - 1, 2, 3, 1, 1<<62 | 3, 5, 7, 6}
 	for _, c := range []struct {
@@ -68,7 +68,7 @@ func TestMachineInstructions(t *testing.T) {
 }
 
 // The interpreter must reject each kind of invalid or unsafe assembly with a specific error.
-func TestMachineIsStrict(t *testing.T) {
+func TestInterpreterRejectsInvalidAssembly(t *testing.T) {
 	end := "; VZEROUPPER; RET"
 	for body, want := range map[string]string{
 		"VMOVDQU64 Z1, Z0" + end:                            "unknown instruction",
@@ -128,7 +128,7 @@ func TestMachineIsStrict(t *testing.T) {
 	if err := m.call("f"); err == nil {
 		t.Error("called a function that does not exist")
 	}
-	p, err := parse(text(prologue + "VZEROUPPER; RET"))
+	p, err := parse(assemblyFunc(prologue + "VZEROUPPER; RET"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ type machine struct {
 	counts counts
 	// lastMultiply holds, for each vector register, the sequence number of the latest
 	// multiplication into it, or noMultiply if the register has since been overwritten.
-	last [32]int
+	lastMultiply [32]int
 }
 
 // flags is the result of the last comparison.
@@ -44,7 +44,7 @@ type counts struct {
 	instructions int
 	vectors      int    // instructions that use vector registers
 	multiplies   int    // VPMADD52LUQ and VPMADD52HUQ instructions
-	waits        int    // multiplications that may stall because one of the previous seven has the same destination
+	stalls       int    // multiplications that may stall because one of the previous seven has the same destination
 	largest      uint64 // largest sum in any lane
 }
 
@@ -71,7 +71,7 @@ const (
 )
 
 // noMultiply is a sentinel multiplication sequence number, low enough never to count as a stall.
-const never = -8
+const noMultiply = -8
 
 // maximumSteps stops infinite loops. It exceeds the number of instructions that any kernel
 // executes.
@@ -105,7 +105,7 @@ func (m *machine) call(name string, args ...buffer) (err error) {
 		case len(args) == 0:
 			return fmt.Errorf("%s: an argument is missing", name)
 		case p.kind == "base" || p.kind == "pointer":
-			m.arguments = append(m.arguments, m.place(args[0]))
+			m.arguments = append(m.arguments, m.mapBuffer(args[0]))
 		default:
 			m.arguments = append(m.arguments, uint64(len(args[0].words)))
 		}
@@ -119,14 +119,14 @@ func (m *machine) call(name string, args ...buffer) (err error) {
 
 func (m *machine) reset() {
 	*m = machine{program: m.program, counts: m.counts}
-	for i := range m.last {
-		m.last[i] = never
+	for i := range m.lastMultiply {
+		m.lastMultiply[i] = noMultiply
 	}
 }
 
 // mapBuffer returns the simulated address of b. Distinct buffers are far apart and only 8-byte
 // aligned.
-func (m *machine) place(b buffer) uint64 {
+func (m *machine) mapBuffer(b buffer) uint64 {
 	for _, r := range m.regions {
 		if len(b.words) > 0 && &r.words[0] == &b.words[0] && len(r.words) == len(b.words) && r.access == b.access {
 			return r.base
@@ -170,7 +170,7 @@ func (m *machine) fault(format string, args ...any) {
 }
 
 // checkedRegister returns o's register number. It faults if the register is uninitialized.
-func (m *machine) used(kind int, o *operand) int {
+func (m *machine) checkedRegister(kind int, o *operand) int {
 	if m.written[kind]>>o.register&1 == 0 {
 		m.fault("reads a register that was not written to")
 	}
@@ -182,12 +182,12 @@ func (m *machine) setGeneral(o *operand, value uint64) {
 	m.written[general] |= 1 << o.register
 }
 
-func (m *machine) getGeneral(o *operand) uint64 { return m.general[m.used(general, o)] }
+func (m *machine) getGeneral(o *operand) uint64 { return m.general[m.checkedRegister(general, o)] }
 
 func (m *machine) setVector(o *operand, value *vector) {
 	m.vectors[o.register] = *value
 	m.written[vectors] |= 1 << o.register
-	m.last[o.register] = never
+	m.lastMultiply[o.register] = noMultiply
 }
 
 // getVector returns the content of a vector register or a memory operand.
@@ -195,7 +195,7 @@ func (m *machine) getVector(o *operand) *vector {
 	if o.kind == 'm' {
 		return m.memory(o, false)
 	}
-	return &m.vectors[m.used(vectors, o)]
+	return &m.vectors[m.checkedRegister(vectors, o)]
 }
 
 // address returns the address of a memory operand.

@@ -50,13 +50,13 @@ var generalRegisters = []string{
 }
 
 var (
-	textLine   = regexp.MustCompile(`^TEXT ·(\w+)\(SB\), NOSPLIT, \$0-(\d+)$`)
-	labelLine  = regexp.MustCompile(`^(\w+):$`)
-	vectorName = regexp.MustCompile(`^Z(\d+)$`)
-	maskName   = regexp.MustCompile(`^K([1-7])$`)
-	argument   = regexp.MustCompile(`^(\w+)\+(\d+)\(FP\)$`)
-	place      = regexp.MustCompile(`^(\d*)\((\w+)\)(?:\((\w+)\*([1248])\))?$`)
-	signature  = regexp.MustCompile(`^// func (\w+)\((.*)\)$`)
+	textLine        = regexp.MustCompile(`^TEXT ·(\w+)\(SB\), NOSPLIT, \$0-(\d+)$`)
+	labelLine       = regexp.MustCompile(`^(\w+):$`)
+	vectorName      = regexp.MustCompile(`^Z(\d+)$`)
+	maskName        = regexp.MustCompile(`^K([1-7])$`)
+	argument        = regexp.MustCompile(`^(\w+)\+(\d+)\(FP\)$`)
+	memoryReference = regexp.MustCompile(`^(\d*)\((\w+)\)(?:\((\w+)\*([1248])\))?$`)
+	signature       = regexp.MustCompile(`^// func (\w+)\((.*)\)$`)
 )
 
 // parse parses an assembly file. Unrecognized syntax and unknown instructions are errors.
@@ -188,7 +188,7 @@ func (f *function) operand(text string) (operand, error) {
 		}
 		return operand{}, fmt.Errorf("no argument %s", text)
 	}
-	if parts := place.FindStringSubmatch(text); parts != nil {
+	if parts := memoryReference.FindStringSubmatch(text); parts != nil {
 		return memoryOperand(parts)
 	}
 	if regexp.MustCompile(`^\w+_\w+$`).MatchString(text) {

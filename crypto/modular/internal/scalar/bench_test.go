@@ -54,7 +54,7 @@ func TestExponentiation(t *testing.T) {
 
 // reportSpeedup times theirs (math/big) and ours alternately, and reports the ratio of their best
 // times as a benchmark metric.
-func race(b *testing.B, calls int, theirs, ours func()) {
+func reportSpeedup(b *testing.B, calls int, theirs, ours func()) {
 	b.Helper()
 	timed := func(call func()) time.Duration {
 		start := time.Now()
@@ -86,7 +86,7 @@ func BenchmarkExp(b *testing.B) {
 		m := s.modulus(n)
 		mod, base, exponent := number(m.m), number(s.uniform(n)), number(s.uniform(16))
 		exponent.SetBit(exponent, 1023, 1)
-		race(b, 1,
+		reportSpeedup(b, 1,
 			func() { new(big.Int).Exp(base, exponent, mod) },
 			func() { k.exponentiate(m, base, exponent, 1024) })
 	})
@@ -98,7 +98,7 @@ func BenchmarkMul(b *testing.B) {
 		m := s.modulus(n)
 		x, y, z, t := s.uniform(n), s.uniform(n), make([]uint64, n), make([]uint64, Scratch(n))
 		mod, a, c, product, quotient := number(m.m), number(x), number(y), new(big.Int), new(big.Int)
-		race(b, 100,
+		reportSpeedup(b, 100,
 			func() { quotient.QuoRem(product.Mul(a, c), mod, product) },
 			func() { k.Mul(z, x, y, m.m, m.k0, t) })
 	})

@@ -49,16 +49,16 @@ func newModulus(m []uint64) modulus {
 
 // product returns the Montgomery product x·y/R mod m, computed by impl. It returns an error if impl
 // writes out of bounds or modifies an input.
-func (m modulus) product(way implementation, x, y []uint64) ([]uint64, error) {
-	return m.result(way.name, x, y, way.Mul)
+func (m modulus) product(impl implementation, x, y []uint64) ([]uint64, error) {
+	return m.runGuarded(impl.name, x, y, impl.Mul)
 }
 
 // square is like product(impl, x, x) but calls impl.Sqr.
-func (m modulus) square(way implementation, x []uint64) ([]uint64, error) {
-	return m.result(way.name, x, x, func(z, x, _, m []uint64, k0 uint64, t []uint64) { way.Sqr(z, x, m, k0, t) })
+func (m modulus) square(impl implementation, x []uint64) ([]uint64, error) {
+	return m.runGuarded(impl.name, x, x, func(z, x, _, m []uint64, k0 uint64, t []uint64) { impl.Sqr(z, x, m, k0, t) })
 }
 
-func (m modulus) result(
+func (m modulus) runGuarded(
 	name string, x, y []uint64, compute func(z, x, y, m []uint64, k0 uint64, t []uint64),
 ) ([]uint64, error) {
 	n := len(m.m)

@@ -34,10 +34,10 @@ func TestProductsAndSquares(t *testing.T) {
 	}
 }
 
-func checkProduct(t fataler, ways []implementation, m modulus, x, y []uint64) {
+func checkProduct(t fataler, impls []implementation, m modulus, x, y []uint64) {
 	t.Helper()
 	var first []uint64
-	for _, way := range ways {
+	for _, way := range impls {
 		z, err := m.product(way, x, y)
 		if err != nil {
 			t.Fatalf("product: %v", err)
@@ -48,18 +48,18 @@ func checkProduct(t fataler, ways []implementation, m modulus, x, y []uint64) {
 			}
 		}
 		if !slices.Equal(z, first) {
-			t.Fatalf("product of %d digits: %s gives %x, %s gives %x", len(x), way.name, z, ways[0].name, first)
+			t.Fatalf("product of %d digits: %s gives %x, %s gives %x", len(x), way.name, z, impls[0].name, first)
 		}
 	}
 }
 
-func checkSquare(t fataler, ways []implementation, m modulus, x []uint64) {
+func checkSquare(t fataler, impls []implementation, m modulus, x []uint64) {
 	t.Helper()
-	want, err := m.product(ways[0], x, x)
+	want, err := m.product(impls[0], x, x)
 	if err != nil {
 		t.Fatalf("square: %v", err)
 	}
-	for _, way := range ways {
+	for _, way := range impls {
 		z, err := m.square(way, x)
 		if err != nil || !slices.Equal(z, want) {
 			t.Fatalf("square of %x mod %x: %s gives %x, the product is %x: %v", x, m.m, way.name, z, want, err)
@@ -90,7 +90,7 @@ func TestAliasing(t *testing.T) {
 	}
 }
 
-func TestProductsOfAnyDigits(t *testing.T) {
+func TestProductsOfRandomOperands(t *testing.T) {
 	ways := implementations(t)
 	digit := rapid.OneOf(rapid.Uint64(), rapid.SampledFrom([]uint64{0, 1, ^uint64(0), 1 << 63}))
 	rapid.Check(t, func(t *rapid.T) {

@@ -116,7 +116,7 @@ func TestStoredExportDigest(t *testing.T) {
 
 // Polling must not reread a file whose size and modification time are unchanged. An edit that
 // preserves both therefore goes unnoticed until Rehash.
-func TestExportIsHashedOnlyInDoubt(t *testing.T) {
+func TestPollSkipsFilesWithUnchangedMetadata(t *testing.T) {
 	const month, first = "2025-01", 1_000_000_000
 	dir := t.TempDir()
 	bank := &config.Party{Name: "a", State: dir, Monthly: &config.Monthly{Exports: dir}}
@@ -162,7 +162,7 @@ func TestAddedMappingFields(t *testing.T) {
 }
 
 // Changing any field of a mapping, however deeply nested, must change its encoding.
-func TestEveryMappingFieldCounts(t *testing.T) {
+func TestEveryMappingFieldIsEncoded(t *testing.T) {
 	for path, pair := range differingPairs(t, reflect.TypeFor[*config.Map]()) {
 		a, b := pair[0].Interface().(*config.Map), pair[1].Interface().(*config.Map)
 		if slices.Equal(encodeMapping(a), encodeMapping(b)) {

@@ -57,7 +57,7 @@ func stableJSON(v reflect.Value) []byte {
 		}
 		v = reflect.ValueOf(entries)
 	}
-	text, _ := json.Marshal(v.Interface()) // TestEveryMappingFieldCounts catches unsupported types
+	text, _ := json.Marshal(v.Interface()) // TestEveryMappingFieldIsEncoded catches unsupported types
 	return text
 }
 

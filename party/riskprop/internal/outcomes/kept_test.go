@@ -29,7 +29,7 @@ func (b testBank) write(path, text string) {
 	}
 }
 
-func (b testBank) call(labels string) *Snapshot {
+func (b testBank) readLabels(labels string) *Snapshot {
 	b.write(b.Monthly.Labels, labels)
 	return NewReader(b.Party, "2026-11", false, new(notify.Notifier), nil).Read()
 }
@@ -46,26 +46,26 @@ func FuzzCopy(f *testing.F) {
 		b := newTestBank(t)
 		for _, labels := range []string{"", "id,label,date,rule\na,SAR,2026-10,1\na,No SAR,2026-10,2\n"} {
 			b.write(b.Store().OutcomesFile(), text)
-			b.call(labels)
+			b.readLabels(labels)
 		}
-		if got := b.call("").Reported; len(got) != 1 || got[0].ID != "a" {
+		if got := b.readLabels("").Reported; len(got) != 1 || got[0].ID != "a" {
 			t.Error(got)
 		}
 	})
 }
 
-func TestCopyOfARelease(t *testing.T) {
+func TestSavedCopyFromEarlierRelease(t *testing.T) {
 	for text, want := range map[string]int{releasedCopy: 1, releasedCopy[:len(releasedCopy)-2]: 0} {
 		b := newTestBank(t)
 		b.write(b.Store().OutcomesFile(), text)
-		if got := b.call("").State; got.Reported != want {
+		if got := b.readLabels("").State; got.Reported != want {
 			t.Errorf("%s: %+v", text, got)
 		}
 	}
 }
 
 func TestTrainingDigestOfARelease(t *testing.T) {
-	o := newTestBank(t).call("id,label,date\nb,SAR,2026-09\nb,SAR,2026-10\na,SAR,\na,cleared,2026-11\n")
+	o := newTestBank(t).readLabels("id,label,date\nb,SAR,2026-09\nb,SAR,2026-10\na,SAR,\na,cleared,2026-11\n")
 	labels := o.Journal.Labels(new(ledger.Ledger))
 	if want := store.Digest(fmt.Append(nil, labels.Reports, labels.Outcomes)); o.TrainingDigest != want {
 		t.Errorf("%s, want %s", o.TrainingDigest, want)
@@ -84,7 +84,7 @@ func BenchmarkRead(b *testing.B) {
 			labels := string(text)
 			b.ReportAllocs()
 			for b.Loop() {
-				newTestBank(b).call(labels).Labels(new(ledger.Ledger), none)
+				newTestBank(b).readLabels(labels).Labels(new(ledger.Ledger), none)
 			}
 		})
 	}

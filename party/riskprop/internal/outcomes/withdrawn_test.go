@@ -9,10 +9,10 @@ import (
 	"riskprop/party/riskprop/internal/notify"
 )
 
-func TestTheNextExportWithdraws(t *testing.T) {
+func TestWithdrawnReportsCauseWarnings(t *testing.T) {
 	const header = "id,label,date,scenario\n"
 	b := newTestBank(t)
-	b.call(header + "x1,SAR,2026-10,1\nx2,SAR,2026-10-02,1\nx3,SAR,2026-10,1\nx4,SAR,,1\n")
+	b.readLabels(header + "x1,SAR,2026-10,1\nx2,SAR,2026-10-02,1\nx3,SAR,2026-10,1\nx4,SAR,,1\n")
 	b.write(b.Monthly.Labels, header+"x2,SAR,2026-10-05,1\nx1,No SAR,2026-10,1\nx4,SAR,2026-09,1\n")
 	for _, c := range []struct {
 		dryRun bool

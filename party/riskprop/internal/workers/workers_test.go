@@ -47,7 +47,7 @@ type bank struct {
 func TestPartyWithAWorkersCredentials(t *testing.T) {
 	b := newBank(t)
 	b.common = strings.Replace(b.common, "}]}", `, permissions: {publish: "_INBOX.>"}}]}`, 1)
-	b.server(proper)
+	b.server(validSettings)
 	p := newPool(t.Context(), 1, client.Hooks{})
 	p.replyTimeout = 100 * time.Millisecond
 	p.connect(b.Workers, "party")
@@ -57,7 +57,7 @@ func TestPartyWithAWorkersCredentials(t *testing.T) {
 	}
 }
 
-const proper = "server_name: riskprop-workers"
+const validSettings = "server_name: riskprop-workers"
 
 func newBank(t *testing.T) *bank {
 	t.Parallel()
@@ -98,7 +98,7 @@ func (b *bank) server(settings string) *natsserver.Server {
 }
 
 // logServerSettings returns settings that enable JetStream, as on the consortium's log servers.
-func (b *bank) ofTheLog() string {
+func (b *bank) logServerSettings() string {
 	return fmt.Sprintf("server_name: riskprop-workers\njetstream: {store_dir: %q, sync_interval: always}", b.TempDir())
 }
 
@@ -124,7 +124,7 @@ func (b *bank) worker(name string, change func([]byte) []byte) (stop func() erro
 }
 
 // fakeWorker subscribes handle to the workers' queue group.
-func (b *bank) member(handle func(*conn, *nats.Msg)) {
+func (b *bank) fakeWorker(handle func(*conn, *nats.Msg)) {
 	nc, err := dial(b.Workers, "member", client.Hooks{})
 	b.must(err)
 	b.Cleanup(nc.Close)
@@ -145,7 +145,7 @@ func (b *bank) pool() *Pool {
 }
 
 // countWarnings returns the number of the party's warnings that contain text.
-func (b *bank) warned(text string) int {
+func (b *bank) countWarnings(text string) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(slices.DeleteFunc(slices.Clone(b.warnings), func(w string) bool { return !strings.Contains(w, text) }))
@@ -178,8 +178,8 @@ func TestJoinAndLeave(t *testing.T) {
 	if s := b.run(p, 3); s.Local != 3 {
 		t.Errorf("without a server: %+v", s)
 	}
-	server := b.server(proper)
-	b.until(func() bool { b.run(p, 1); return b.warned("no worker") > 0 })
+	server := b.server(validSettings)
+	b.until(func() bool { b.run(p, 1); return b.countWarnings("no worker") > 0 })
 	if s := p.Stats(); s.Remote != 0 || s.Repeated != 0 {
 		t.Errorf("without a worker: %+v", s)
 	}
@@ -190,7 +190,7 @@ func TestJoinAndLeave(t *testing.T) {
 	}
 	server.Shutdown()
 	before := b.run(p, 1)
-	b.server(proper)
+	b.server(validSettings)
 	b.until(func() bool { return b.run(p, 1).Remote > before.Remote })
 	b.must(stop())
 	if before, s := p.Stats(), b.run(p, 5); s.Local != before.Local+5 || s.Wrong != nil {
@@ -200,7 +200,7 @@ func TestJoinAndLeave(t *testing.T) {
 
 func TestWrongWorker(t *testing.T) {
 	b := newBank(t)
-	b.server(proper)
+	b.server(validSettings)
 	var lies sync.Once
 	b.worker("faulty\x1b", func(answer []byte) []byte {
 		lies.Do(func() { answer[0] ^= 1 })
@@ -215,7 +215,7 @@ func TestWrongWorker(t *testing.T) {
 	b.until(func() bool { return b.run(p, 1).Remote > 0 })
 	s := b.run(p, 100)
 	if s.Remote == 0 || s.Remote != int64(p.used["honest"]) || len(s.Wrong) != 1 || !strings.Contains(s.Wrong[0], "faulty") ||
-		strings.Contains(s.Wrong[0], "\x1b") || b.warned("wrong result:") != 1 || b.warned("honest") != 0 {
+		strings.Contains(s.Wrong[0], "\x1b") || b.countWarnings("wrong result:") != 1 || b.countWarnings("honest") != 0 {
 		t.Errorf("%+v after %q", s, b.warnings)
 	}
 }
@@ -238,8 +238,8 @@ func TestUselessWorkers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBank(t)
-			b.server(proper)
-			b.member(handle)
+			b.server(validSettings)
+			b.fakeWorker(handle)
 			p := newPool(t.Context(), 0, client.Hooks{})
 			p.replyTimeout, p.maxJobTime = 100*time.Millisecond, 200*time.Millisecond
 			p.connect(b.Workers, "party")
@@ -257,7 +257,7 @@ func TestUselessWorkers(t *testing.T) {
 // TestSlowWorker checks that a job may outlast the party's reply timeout.
 func TestSlowWorker(t *testing.T) {
 	b := newBank(t)
-	b.server(proper)
+	b.server(validSettings)
 	b.worker("slow", func(answer []byte) []byte { time.Sleep(silenceTimeout + heartbeat/2); return answer })
 	if s := b.run(b.pool(), 1); s.Remote != 1 || s.Repeated != 0 {
 		t.Errorf("%+v", s)
@@ -266,7 +266,7 @@ func TestSlowWorker(t *testing.T) {
 
 func TestMalformedJob(t *testing.T) {
 	b := newBank(t)
-	b.server(proper)
+	b.server(validSettings)
 	b.worker("one", nil)
 	p := b.pool()
 	if _, _, err := p.ask(p.available(), []byte("no job")); err == nil || !strings.Contains(err.Error(), job.ErrMalformed.Error()) {
@@ -279,12 +279,12 @@ func TestMalformedJob(t *testing.T) {
 
 func TestMaxPayload(t *testing.T) {
 	b := newBank(t)
-	server := b.server(proper + "\nmax_payload: 64KB")
+	server := b.server(validSettings + "\nmax_payload: 64KB")
 	if _, err := Find(t.Context(), b.Workers, "party", client.Hooks{}); err == nil || !strings.Contains(err.Error(), "max_payload") {
 		t.Error(err)
 	}
 	server.Shutdown()
-	b.server(proper + "\nmax_payload: 200KB")
+	b.server(validSettings + "\nmax_payload: 200KB")
 	b.worker("one", nil)
 	p := b.pool()
 	key, _ := pailliertest.Deal(sample.Hash("key"), 256, 3, 1)
@@ -302,22 +302,22 @@ func TestMaxPayload(t *testing.T) {
 
 // TestLogServerIsRefused replaces the workers' server with a JetStream server that has the same
 // address, name, certificate and user. The running party and worker must both refuse it.
-func TestServerOfTheLog(t *testing.T) {
+func TestLogServerIsRefused(t *testing.T) {
 	b := newBank(t)
-	server := b.server(proper)
+	server := b.server(validSettings)
 	ended := make(chan error, 1)
 	go func() { ended <- Serve(t.Context(), b.Workers, client.Hooks{}) }()
 	p := b.pool()
 	b.until(func() bool { return b.run(p, 1).Remote > 0 })
 	server.Shutdown()
-	b.server(b.ofTheLog())
+	b.server(b.logServerSettings())
 	if err := <-ended; !errors.Is(err, ErrRefused) {
 		t.Errorf("the worker: %v", err)
 	}
 	if _, err := Find(t.Context(), b.Workers, "party", client.Hooks{}); !errors.Is(err, ErrRefused) {
 		t.Errorf("the probe: %v", err)
 	}
-	b.until(func() bool { return b.warned("JetStream") > 0 })
+	b.until(func() bool { return b.countWarnings("JetStream") > 0 })
 	if p.available() != nil || b.run(p, 1).Local == 0 {
 		t.Errorf("the party uses that server: %+v", p.Stats())
 	}
@@ -336,7 +336,7 @@ func (b *bank) certify(issued time.Time) (ca []byte) {
 func TestExpiredCertificate(t *testing.T) {
 	b := newBank(t)
 	b.write("ca.pem", b.certify(time.Now().AddDate(-2, 0, 0)))
-	b.server(proper)
+	b.server(validSettings)
 	if err := Serve(t.Context(), b.Workers, client.Hooks{}); !errors.Is(err, errExpired) {
 		t.Error(err)
 	}
@@ -345,7 +345,7 @@ func TestExpiredCertificate(t *testing.T) {
 // A running worker must warn if the server restarts with a certificate from a new, untrusted CA.
 func TestRenewalUnderARunningWorker(t *testing.T) {
 	b := newBank(t)
-	server := b.server(proper)
+	server := b.server(validSettings)
 	events := make(chan client.Event, 10)
 	hooks := client.Hooks{Progress: func(e client.Event) { events <- e }}
 	go func() { _ = Serve(t.Context(), b.Workers, hooks) }()
@@ -361,7 +361,7 @@ func TestRenewalUnderARunningWorker(t *testing.T) {
 		t.Fatal(e)
 	}
 	b.certify(time.Now())
-	b.server(proper)
+	b.server(validSettings)
 	if e := next(); e.Kind != client.Warning || !strings.Contains(e.Text, errUnverified.Error()) {
 		t.Error(e)
 	}

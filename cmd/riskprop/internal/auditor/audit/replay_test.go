@@ -33,7 +33,7 @@ const (
 )
 
 // parseReplay decodes the output of replay --json into its events and final verdict.
-func lines(t *testing.T, stdout string) (events []audit.Event, verdict audit.Report) {
+func parseReplay(t *testing.T, stdout string) (events []audit.Event, verdict audit.Report) {
 	t.Helper()
 	all := slices.Collect(strings.Lines(stdout))
 	for _, line := range all[:len(all)-1] {
@@ -70,7 +70,7 @@ func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
 			}
 		}
 	}
-	events, verdict := lines(t, clitest.Run(t, "replay", cut, "--json").Stdout)
+	events, verdict := parseReplay(t, clitest.Run(t, "replay", cut, "--json").Stdout)
 	if len(events) == 0 || verdict.Holds || verdict.Verdict == "" {
 		t.Errorf("a damaged file has %d events, and %+v", len(events), verdict)
 	}
@@ -93,7 +93,7 @@ func TestFailureComesFirst(t *testing.T) {
 		if got := auditAtTerminal(t, file); !strings.HasPrefix(got, want) || strings.Contains(got, "It holds") {
 			t.Errorf("audit of %s:\n%s", name, got)
 		}
-		_, verdict := lines(t, clitest.MustRun(t, "replay", file, "--json"))
+		_, verdict := parseReplay(t, clitest.MustRun(t, "replay", file, "--json"))
 		if !verdict.Holds || !strings.HasPrefix(verdict.Verdict, "It holds: ") {
 			t.Errorf("%s: %+v", name, verdict)
 		}
@@ -118,7 +118,7 @@ func TestKeysFromTheEvidenceGetANote(t *testing.T) {
 }
 
 func TestReplayViews(t *testing.T) {
-	events, verdict := lines(t, clitest.MustRun(t, "replay", finished, "--json"))
+	events, verdict := parseReplay(t, clitest.MustRun(t, "replay", finished, "--json"))
 	if !verdict.Holds {
 		t.Errorf("%+v", verdict)
 	}
@@ -144,7 +144,7 @@ func TestReplayViews(t *testing.T) {
 	}
 }
 
-func TestReplayRefuses(t *testing.T) {
+func TestReplayRejectsInvalidArguments(t *testing.T) {
 	for want, calls := range map[int][][]string{
 		cli.StatusUsage: {{}, {root + "docs"}, {finished, "--follow"}, {finished, "--all", "--round=1"},
 			{finished, "--round=-1"}, {finished, "--month=2026-01", "--session=run"}},
@@ -165,14 +165,14 @@ func TestReplayOfAFileIgnoresTheConfiguration(t *testing.T) {
 }
 
 // descriptionChecker is a replay view that fails the test if an event or stage has no description.
-type describer struct {
+type descriptionChecker struct {
 	*testing.T
 	kinds map[string]bool
 }
 
-func (d describer) Begin(*session.Description) {}
+func (d descriptionChecker) Begin(*session.Description) {}
 
-func (d describer) Event(e audit.Event) {
+func (d descriptionChecker) Event(e audit.Event) {
 	kind, _, _ := strings.Cut(e.Name, ".")
 	d.kinds[kind] = true
 	if part := e.Kind == "part" || e.Kind == "sealed"; e.Purpose == "" || (part && e.Content == "") {
@@ -180,7 +180,7 @@ func (d describer) Event(e audit.Event) {
 	}
 }
 
-func (d describer) Stage(s audit.Stage) {
+func (d descriptionChecker) Stage(s audit.Stage) {
 	if s.Summary == "" || len([]rune(s.Summary)) > 30 || propagate.PhasePurpose(s.Phase) == "" {
 		d.Errorf("%s in the phase %s has the summary %q", s.Name, s.Phase, s.Summary)
 	}
@@ -205,7 +205,7 @@ func TestEveryRoundDescribesItself(t *testing.T) {
 	clitest.MustRun(t, "gen", "--banks=5", "--accounts=50", "--transactions=100", "--out", filepath.Join(dir, "data"))
 	clitest.MustRun(t, "demo", "--key-bits=512", "--alert-share=0.2", "--iterations=1", "--evidence", five,
 		"--data", filepath.Join(dir, "data"), "--out", filepath.Join(dir, "out"))
-	view := describer{t, make(map[string]bool)}
+	view := descriptionChecker{t, make(map[string]bool)}
 	var protocols []int
 	for _, file := range []string{
 		root + "party/audit/testdata/without-bob.rplog",

@@ -14,7 +14,7 @@ import (
 
 // TestOutsideIncomeInLaterPeriod checks that a payment from a non-member bank after the session's
 // last period is accepted with "outside: ignore" but not with "outside: income".
-func TestPeriodsThatDoNotCount(t *testing.T) {
+func TestOutsideIncomeInLaterPeriod(t *testing.T) {
 	t.Chdir(t.TempDir())
 	session := "version: 1\nkind: propagate\nsession: run\n" +
 		"key_session: keys\nperiods: 1\ndelta: [0.5]\noutside: "
@@ -42,7 +42,7 @@ func TestPeriodsThatDoNotCount(t *testing.T) {
 	}
 }
 
-func TestStandInIsNoMember(t *testing.T) {
+func TestPlaceholderBankIsNotAPeer(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"/accounts.csv": "id,risk_score\na,0.5\n",

@@ -19,7 +19,7 @@ import (
 )
 
 // TestWriteEstimate compares the estimated and actual bytes written in a session.
-func TestWritten(t *testing.T) {
+func TestWriteEstimate(t *testing.T) {
 	long.Test(t)
 	p := config.Parameters{KeyBits: 512, Delta: []float64{0.5, 0.5}}
 	c, err := local.Start(t.Context(), exampledata.BankNames(3), client.Hooks{})
@@ -70,12 +70,12 @@ func TestWritten(t *testing.T) {
 }
 
 // byteCounter parses the parties' log lines and totals the bytes written in each phase.
-type writes struct {
+type byteCounter struct {
 	sync.Mutex
 	bytes map[string]float64
 }
 
-func (w *writes) Write(line []byte) (int, error) {
+func (w *byteCounter) Write(line []byte) (int, error) {
 	w.Lock()
 	defer w.Unlock()
 	if round, ok := cluster.ParseRound(line); ok {
@@ -86,11 +86,11 @@ func (w *writes) Write(line []byte) (int, error) {
 
 // TestWriteEstimateWithAlerts compares the estimated and actual bytes written in a five-bank
 // protocol 6 session.
-func TestWrittenWithAlerts(t *testing.T) {
+func TestWriteEstimateWithAlerts(t *testing.T) {
 	long.Test(t)
 	const banks = 5
 	p := config.Parameters{KeyBits: 256, Threshold: 2, Delta: []float64{0.5}, AlertShare: 0.02}
-	written := &writes{bytes: make(map[string]float64)}
+	written := &byteCounter{bytes: make(map[string]float64)}
 	c, err := local.Start(t.Context(), exampledata.BankNames(banks), client.Hooks{Logger: zerolog.New(written)})
 	if err != nil {
 		t.Fatal(err)
@@ -120,11 +120,11 @@ func TestWrittenWithAlerts(t *testing.T) {
 	}
 	batch := float64(manifest.Keygen().Batch)
 	// The key search has a random length, so scale its estimate by the candidates actually tried.
-	luck := (float64(done[0].Key.Stats.Candidates) + batch) / (float64(form.Expected) + 1.5*batch)
+	searchScale := (float64(done[0].Key.Stats.Candidates) + batch) / (float64(form.Expected) + 1.5*batch)
 	var key, rest, measured float64
 	for _, l := range in.Ledgers {
 		f := factsOf(l, terms{PropagateManifest: manifest, members: exampledata.BankNames(banks)})
-		key += luck * float64(f.Cost.Key)
+		key += searchScale * float64(f.Cost.Key)
 		rest += float64(f.Cost.Written) - float64(f.Cost.Key)
 	}
 	for _, bytes := range written.bytes {

@@ -228,7 +228,7 @@ func TestAssumedAccounts(t *testing.T) {
 
 // If a peer is unknown, as in a month without payments, it is assumed to have this bank's account
 // count, not this bank's ceiling.
-func TestUnknownMembersCountAsEqual(t *testing.T) {
+func TestUnknownMembersAssumedSameSize(t *testing.T) {
 	f := &facts{Bank: "b", Accounts: 100}
 	terms := terms{members: []string{"a", "b"}, session: config.Session{Ceilings: map[string]int{"a": 70, "b": 900}}}
 	if all, guessed := f.accountsBefore(terms, 2); all != 170 || !guessed {

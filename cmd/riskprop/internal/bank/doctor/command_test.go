@@ -42,7 +42,7 @@ func TestDoctorCommand(t *testing.T) {
 
 // TestDoctorLeaksNoSecrets checks that doctor does not print, log or publish seeds, account data or
 // passphrases.
-func TestDoctorTellsNoSecret(t *testing.T) {
+func TestDoctorLeaksNoSecrets(t *testing.T) {
 	c := testbed.NewSite(t).Start(true)
 	c.Write("passphrase", "a long passphrase\n")
 	c.Write("alice/data/accounts.csv", "id,risk_score\nNL-SECRET-0001,0.8125\n")

@@ -125,7 +125,7 @@ func TestHealthy(t *testing.T) {
 
 // TestConsortiumMismatch checks that members detect from the log that a peer uses a different
 // consortium file.
-func TestOtherConsortium(t *testing.T) {
+func TestConsortiumMismatch(t *testing.T) {
 	s := newSite(t).start(true)
 	next, err := config.NewIdentity("bob", config.Member, strings.NewReader(strings.Repeat("another seed", 3)))
 	if err != nil {
@@ -154,7 +154,7 @@ func TestOtherConsortium(t *testing.T) {
 
 // TestAuditorAddedLater checks that doctor suggests "log create" to an auditor who joined after the
 // log was created and cannot read it yet.
-func TestLogWithoutReader(t *testing.T) {
+func TestAuditorAddedLater(t *testing.T) {
 	s := newSite(t).start(true)
 	s.timeout = 2 * time.Second
 	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
@@ -169,7 +169,7 @@ func TestLogWithoutReader(t *testing.T) {
 }
 
 // TestProbeRecord checks that doctor's probe is a validly signed note with a fresh session ID.
-func TestRecord(t *testing.T) {
+func TestProbeRecord(t *testing.T) {
 	ids, consortium := testbed.KnownIdentities(t)
 	c := &checker{consortium: consortium, roster: consortium.Roster(), id: ids[0]}
 	seen := make(map[string]bool)
@@ -447,7 +447,7 @@ func TestOperator(t *testing.T) {
 
 // startMonitored starts the server with a monitoring port and adds it to the operator's
 // configuration.
-func (s *site) monitored() *site {
+func (s *site) startMonitored() *site {
 	s.T.Helper()
 	port, err := linktest.FreePorts(1)
 	if err != nil {
@@ -462,7 +462,7 @@ func (s *site) monitored() *site {
 // TestMonitors checks the findings for a real server's monitoring endpoint and for mocked
 // responses.
 func TestMonitors(t *testing.T) {
-	s := newSite(t).monitored()
+	s := newSite(t).startMonitored()
 	s.expect("oscar", "sync ok acknowledges writes only after syncing them to disk", "room ok 0 B of")
 	for page, want := range map[string]string{
 		`{"config":{"sync_always":false}}`:                                        "sync FAILED does not sync",
@@ -492,8 +492,8 @@ func TestMonitors(t *testing.T) {
 
 // TestDiskSpace checks that doctor warns if free disk space is too low for a run's results or the
 // log's quotas.
-func TestRoom(t *testing.T) {
-	s := newSite(t).monitored()
+func TestDiskSpace(t *testing.T) {
+	s := newSite(t).startMonitored()
 	s.Configure("alice")
 	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
 		log.Quota = 1e9

@@ -18,13 +18,13 @@ import (
 )
 
 // fakeRights grants or denies write and read access regardless of the subject.
-type permitted struct{ write, read bool }
+type fakeRights struct{ write, read bool }
 
-func (p permitted) MayWrite(string) bool { return p.write }
-func (p permitted) MayRead(string) bool  { return p.read }
+func (p fakeRights) MayWrite(string) bool { return p.write }
+func (p fakeRights) MayRead(string) bool  { return p.read }
 
 // failSteps returns a hook that fails each log operation for which breaks returns true.
-func breaking(breaks func(mem.Step) bool) mem.Hook {
+func failSteps(breaks func(mem.Step) bool) mem.Hook {
 	return func(step mem.Step) error {
 		if breaks(step) {
 			return testbed.ErrBroken
@@ -41,7 +41,7 @@ func TestLog(t *testing.T) {
 		return step.Op == op && step.Phase == phase && strings.Contains(step.Subject, ".alice.")
 	}
 	unknown := func(context.Context) (rights, error) { return nil, testbed.ErrBroken }
-	only := func(p permitted) func(context.Context) (rights, error) {
+	only := func(p fakeRights) func(context.Context) (rights, error) {
 		return func(context.Context) (rights, error) { return p, nil }
 	}
 	for name, c := range map[string]struct {
@@ -49,17 +49,17 @@ func TestLog(t *testing.T) {
 		rights func(context.Context) (rights, error)
 		want   string
 	}{
-		"all is in order":        {nil, only(permitted{}), "log rights publish read skew? peers!"},
-		"everybody may write":    {nil, only(permitted{write: true}), "log rights!! publish read skew? peers!"},
-		"everybody may read":     {nil, only(permitted{read: true}), "log rights!! publish read skew? peers!"},
+		"all is in order":        {nil, only(fakeRights{}), "log rights publish read skew? peers!"},
+		"everybody may write":    {nil, only(fakeRights{write: true}), "log rights!! publish read skew? peers!"},
+		"everybody may read":     {nil, only(fakeRights{read: true}), "log rights!! publish read skew? peers!"},
 		"no answer about rights": {nil, unknown, "log rights! publish read skew? peers!"},
-		"a full disk": {breaking(func(step mem.Step) bool { return own(step, mem.Append, mem.Before) }), only(permitted{}),
+		"a full disk": {failSteps(func(step mem.Step) bool { return own(step, mem.Append, mem.Before) }), only(fakeRights{}),
 			"log rights publish!! peers!"},
-		"no record can be read": {breaking(func(step mem.Step) bool { return step.Op == mem.Get }), only(permitted{}),
+		"no record can be read": {failSteps(func(step mem.Step) bool { return step.Op == mem.Get }), only(fakeRights{}),
 			"log!!"},
-		"no head is delivered": {breaking(func(step mem.Step) bool { return step.Op == mem.Deliver }), only(permitted{}),
+		"no head is delivered": {failSteps(func(step mem.Step) bool { return step.Op == mem.Deliver }), only(fakeRights{}),
 			"log rights publish read!! peers!"},
-		"the written record cannot be read": {breaking(func(step mem.Step) bool { return own(step, mem.Get, mem.After) }), only(permitted{}),
+		"the written record cannot be read": {failSteps(func(step mem.Step) bool { return own(step, mem.Get, mem.After) }), only(fakeRights{}),
 			"log rights publish read!! skew? peers!"},
 	} {
 		stdout := new(bytes.Buffer)

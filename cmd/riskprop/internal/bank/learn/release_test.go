@@ -31,7 +31,7 @@ func TestAddNoise(t *testing.T) {
 	}
 }
 
-func TestSpent(t *testing.T) {
+func TestEpsilonSpent(t *testing.T) {
 	if one, year := epsilonSpent(1), epsilonSpent(12); one != learn.Epsilon || !(math.Abs(year-13) <= 0.5) {
 		t.Errorf("one file spends %v, and twelve %v", one, year)
 	}

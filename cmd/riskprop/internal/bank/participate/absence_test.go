@@ -24,13 +24,13 @@ import (
 )
 
 // absenceTemplate lets any past month run without a missing bank after the minimum grace period.
-const sparingTemplate = leagueTemplate + "start_by: 0d after MONTH\ngrace: 4s\n"
+const absenceTemplate = leagueTemplate + "start_by: 0d after MONTH\ngrace: 4s\n"
 
 // newAbsenceLeague returns a league with a running server and exports for four banks, one of which
 // may be absent.
-func sparingLeague(t *testing.T, name string) *league {
+func newAbsenceLeague(t *testing.T, name string) *league {
 	t.Helper()
-	l := foundLeague(t, append(founders(), "dora"), sparingTemplate)
+	l := newLeagueWith(t, append(founders(), "dora"), absenceTemplate)
 	l.serve()
 	l.export(name, 28, l.banks...)
 	return l
@@ -41,13 +41,13 @@ func without(banks []string, absent string) []string {
 }
 
 // startAsTimer starts "riskprop monthly" without --month, as the shipped timer does.
-func (l *league) timer(bank string, flags ...string) *monthCall {
+func (l *league) startAsTimer(bank string, flags ...string) *invocation {
 	l.t.Helper()
 	return l.launch(bank, append([]string{"monthly", "--json"}, flags...)...)
 }
 
 // outcomeFor waits for the process to exit and returns its outcome for the named month.
-func (c *monthCall) served(name string) riskprop.MonthOutcome {
+func (c *invocation) outcomeFor(name string) riskprop.MonthOutcome {
 	c.t.Helper()
 	_ = c.wait() // the exit status may describe a different month
 	report := decoded[struct {
@@ -59,7 +59,7 @@ func (c *monthCall) served(name string) riskprop.MonthOutcome {
 			return outcome
 		}
 	}
-	c.t.Fatalf("the call has not served %s: %s%s", name, &c.stdout, c.said)
+	c.t.Fatalf("the call has not served %s: %s%s", name, &c.stdout, c.stderr)
 	return riskprop.MonthOutcome{}
 }
 
@@ -70,7 +70,7 @@ func TestStoryOfAYearWithMissingBanks(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	banks := append(founders(), "dora", "emil", "frida")
-	l := foundLeague(t, banks, sparingTemplate+"deadline: 999d after MONTH\n")
+	l := newLeagueWith(t, banks, absenceTemplate+"deadline: 999d after MONTH\n")
 	l.serveStock()
 	year, current, _ := time.Now().UTC().Date()
 	for i, fault := range []string{
@@ -79,26 +79,26 @@ func TestStoryOfAYearWithMissingBanks(t *testing.T) {
 	} {
 		name := time.Date(year, current+time.Month(i-12), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 		missing := banks[i%len(banks)]
-		l.step(name+" "+missing+" "+fault, func(_ *testing.T, l *league) { l.goOnWithout(name, missing, fault) })
+		l.step(name+" "+missing+" "+fault, func(_ *testing.T, l *league) { l.runWithout(name, missing, fault) })
 	}
 }
 
 // runWithout runs a month in which the bank named missing suffers the given fault.
-func (l *league) goOnWithout(name, missing, fault string) {
+func (l *league) runWithout(name, missing, fault string) {
 	present := without(l.banks, missing)
 	l.export(name, 28, present...)
 	round, inSession := strings.CutPrefix(fault, "killed in ")
-	var victim *monthCall
+	var victim *invocation
 	if fault != "absent" && fault != "late" {
 		l.export(name, 28, missing)
-		victim = l.timer(missing, "--verbose").says("to get ready for run-" + name)
+		victim = l.startAsTimer(missing, "--verbose").says("to get ready for run-" + name)
 	}
 	if fault == "killed while ready" {
 		victim.kill()
 	}
-	var calls []*monthCall
+	var calls []*invocation
 	for _, bank := range present {
-		calls = append(calls, l.timer(bank))
+		calls = append(calls, l.startAsTimer(bank))
 	}
 	session := "run-" + name
 	if inSession {
@@ -106,9 +106,9 @@ func (l *league) goOnWithout(name, missing, fault string) {
 		session += "-try2"
 	}
 	for _, c := range calls {
-		o := c.served(name)
+		o := c.outcomeFor(name)
 		if o.State != "done" || o.Session != session || !slices.Equal(o.Absent, []string{missing}) || o.Alarms != nil {
-			l.t.Fatalf("%s%s", &c.stdout, c.said)
+			l.t.Fatalf("%s%s", &c.stdout, c.stderr)
 		}
 		for _, m := range o.Run.Matching {
 			if m.Bank == missing || m.OnlyHere+m.OnlyThere+m.AmountsDiffer > 0 {
@@ -123,7 +123,7 @@ func (l *league) goOnWithout(name, missing, fault string) {
 	if fault == "late" {
 		l.export(name, 28, missing)
 	}
-	o := l.timer(missing).served(name)
+	o := l.startAsTimer(missing).outcomeFor(name)
 	if o.State != "failed" || o.Report != "" || o.LocalReport == "" || !slices.Equal(o.Absent, []string{missing}) {
 		l.t.Errorf("the latecomer: %+v", o)
 	}
@@ -135,23 +135,23 @@ func TestLatecomerNeedsARepeat(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t, name)
+	l := newAbsenceLeague(t, name)
 	l.edit("alice/config.yaml", "scores:", "metrics_folder: metrics\nscores:")
 	clitest.Check(t, os.Mkdir(l.path("alice/metrics"), 0o700))
-	l.together(name, founders()...)
+	l.runTogether(name, founders()...)
 	l.wantMetric(`monthly_start_by_timestamp_seconds.* 1.769904e\+09$`, true)
 	l.start("dora", name).ends(cli.StatusEnded, "failed")
 	before := l.records()
 	l.start("dora", name).ends(cli.StatusEnded, "failed")
-	if o := l.together(name, "alice"); !slices.Equal(o.Absent, []string{"dora"}) || l.records() != before {
+	if o := l.runTogether(name, "alice"); !slices.Equal(o.Absent, []string{"dora"}) || l.records() != before {
 		t.Errorf("%+v, and %d more records", o, l.records()-before)
 	}
-	view := decoded[month.View](t, l.answer("operator", "status", "--json", "--month", name))
+	view := decoded[month.View](t, l.mustRunAs("operator", "status", "--json", "--month", name))
 	if view.Phase != month.PhaseDone || view.StandingOf("dora") != month.Absent {
 		t.Errorf("%+v", view)
 	}
 	l.join(l.invite("--repeat", name), l.banks...)
-	if o := l.together(name, l.banks...); o.Absent != nil {
+	if o := l.runTogether(name, l.banks...); o.Absent != nil {
 		t.Errorf("%+v", o)
 	}
 	l.wantPlain(name, "run-"+name+"-2", l.banks...)
@@ -159,20 +159,20 @@ func TestLatecomerNeedsARepeat(t *testing.T) {
 
 // A bank whose round lasts several grace periods stays in the attempt, even if it originally
 // connected only to report a missing export.
-func TestLongRoundIsNoSilence(t *testing.T) {
+func TestLongRoundIsNotTreatedAsSilence(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t, name)
-	l.start("dora", name).waits("alice").kill()
+	l := newAbsenceLeague(t, name)
+	l.start("dora", name).waitsFor("alice").kill()
 	export, away := l.path("dora/exports/"+name), l.path("away")
 	clitest.Check(t, os.Rename(export, away))
 	slow := l.month("dora", name)
-	var calls []*monthCall
+	var calls []*invocation
 	slow.Trace.Connected = func(*jet.Log) { // delay the others so that dora is ready within the grace period
 		clitest.Check(t, os.Rename(away, export))
 		calls = l.startAll(name, founders()...)
-		l.stand(name, month.Starting, founders()...)
+		l.awaitStanding(name, month.Starting, founders()...)
 	}
 	slow.Trace.Observe = func(e node.Event) {
 		if e.Kind == node.Began && e.Name == "match" {
@@ -192,7 +192,7 @@ func TestLongRoundIsNoSilence(t *testing.T) {
 // awaitHeartbeats waits until bank has published n heartbeats.
 func (l *league) awaitHeartbeats(bank string, n int) {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(l.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(l.t.Context(), waitTimeout)
 	defer cancel()
 	_, log := l.connect("auditor")
 	err := log.Tail(ctx, 0, "risk.*.keygen.0.all."+bank+".head", func(r bus.Record) error {
@@ -216,7 +216,7 @@ func TestLatecomerReplacesASilentBank(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t, name)
+	l := newAbsenceLeague(t, name)
 	calls := l.startAll(name, "alice", "bob")
 	ctx, die := context.WithCancel(t.Context())
 	defer die()
@@ -246,8 +246,8 @@ func TestLaggingBankIsNotLeftOut(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t, name)
-	calls := []*monthCall{l.start("dora", name).waits("alice")}
+	l := newAbsenceLeague(t, name)
+	calls := []*invocation{l.start("dora", name).waitsFor("alice")}
 	reattach := l.detach("dora")
 	calls = append(calls, l.startAll(name, founders()...)...)
 	calls[1].says("log watch")

@@ -36,14 +36,14 @@ func newHistory(t *testing.T, members ...string) *history {
 	clitest.MustRun(t, "init", "dora", "--dir", h.path("dora"))
 	h.write("dora/mapping.yaml", leagueMapping)
 	h.write("passphrase", "four random words here\n")
-	h.change()
+	h.applyAndRun()
 	return h
 }
 
 func (h *history) nextMonth() string { return fmt.Sprintf("2025-%02d", len(h.runs)+1) }
 
 // applyAndRun issues an invitation for the current members and log, then runs the next month.
-func (h *history) change() {
+func (h *history) applyAndRun() {
 	month := h.nextMonth()
 	fingerprint := h.invite(append(h.roster(h.members...), "--from", month, "--log", h.log,
 		"--session", h.path("template.yaml"), "--accounts", h.path("nats"))...)
@@ -55,24 +55,24 @@ func (h *history) change() {
 }
 
 func (h *history) run(month string) {
-	id := h.together(month, h.members...).Session
+	id := h.runTogether(month, h.members...).Session
 	h.runs = append(h.runs, pastRun{id: id, month: month, log: h.log, members: h.members,
 		data: h.path("bob/data/" + month + "/bob")})
 }
 
 func (h *history) memberJoins() {
 	h.members = append(founders(), "dora")
-	h.change()
+	h.applyAndRun()
 }
 
 func (h *history) memberLeaves() {
 	last := h.runs[len(h.runs)-1].id
 	file := h.path("charlie.rplog")
-	h.answer("charlie", "audit", "export", "--session", last, "--file", file)
+	h.mustRunAs("charlie", "audit", "export", "--session", last, "--file", file)
 	h.members = []string{"alice", "bob", "dora"}
-	h.change()
+	h.applyAndRun()
 	h.join(h.invite(), "charlie")
-	h.answer("charlie", "audit", "--as=charlie", "--file", file)
+	h.mustRunAs("charlie", "audit", "--as=charlie", "--file", file)
 }
 
 func (h *history) repeatMonth() {
@@ -95,24 +95,24 @@ func (h *history) newIdentity() {
 			h.runs[i].identity = old
 		}
 	}
-	h.change()
+	h.applyAndRun()
 }
 
 func (h *history) newLog() {
 	h.log += "X"
-	h.change()
+	h.applyAndRun()
 }
 
 // configFlag returns a --config flag for a copy of the named party's configuration that selects
 // log.
-func (h *history) on(log, name string) string {
+func (h *history) configFlag(log, name string) string {
 	file := name + "/" + log + ".yaml"
 	h.write(file, h.read(name+"/config.yaml")+"log: "+log+"\n")
 	return "--config=" + h.path(file)
 }
 
 // wantAuditPasses checks that an audit of r passes and lists r.members.
-func (h *history) holds(r pastRun, flags ...string) *audit.Session {
+func (h *history) wantAuditPasses(r pastRun, flags ...string) *audit.Session {
 	h.t.Helper()
 	report := decoded[audit.Report](h.t, clitest.MustRun(h.t, append([]string{"audit", "--json"}, flags...)...))
 	at := slices.IndexFunc(report.Sessions, func(s *audit.Session) bool { return s.Session == r.id })
@@ -124,7 +124,7 @@ func (h *history) holds(r pastRun, flags ...string) *audit.Session {
 
 // checkLog audits r from its log and returns the path of bob's exported evidence.
 func (h *history) checkLog(r pastRun) string {
-	auditor := h.on(r.log, "auditor")
+	auditor := h.configFlag(r.log, "auditor")
 	status := decoded[struct {
 		State   string
 		Members []string
@@ -132,9 +132,9 @@ func (h *history) checkLog(r pastRun) string {
 	if status.State != "ended" || !slices.Equal(status.Members, r.members) {
 		h.t.Errorf("the status of %s: %+v", r.id, status)
 	}
-	h.holds(r, auditor, "--session", r.id)
+	h.wantAuditPasses(r, auditor, "--session", r.id)
 	file := h.path(r.id + ".rplog")
-	clitest.MustRun(h.t, "audit", "export", h.on(r.log, "bob"), "--session", r.id, "--file", file)
+	clitest.MustRun(h.t, "audit", "export", h.configFlag(r.log, "bob"), "--session", r.id, "--file", file)
 	return file
 }
 
@@ -145,7 +145,7 @@ func (h *history) checkBank(r pastRun, files ...string) {
 		file = append(file, "--file", path)
 		from = append(from, "--from", path)
 	}
-	bob := []string{h.on(r.log, "bob"), "--session", r.id}
+	bob := []string{h.configFlag(r.log, "bob"), "--session", r.id}
 	if r.identity != "" {
 		got := clitest.Run(h.t, slices.Concat([]string{"audit", "--as=bob"}, bob, file)...)
 		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "--identity") {
@@ -154,7 +154,7 @@ func (h *history) checkBank(r pastRun, files ...string) {
 		bob = append(bob, "--identity", r.identity)
 	}
 	scores := "--scores=" + h.path("bob/scores/"+r.id+"/scores.csv")
-	if b := h.holds(r, slices.Concat(bob, file, []string{"--as=bob", scores})...).Bank; b.Data != r.data {
+	if b := h.wantAuditPasses(r, slices.Concat(bob, file, []string{"--as=bob", scores})...).Bank; b.Data != r.data {
 		h.t.Errorf("%s was replayed with %s", r.id, b.Data)
 	}
 	grant := h.t.TempDir() + "/bob.grant"
@@ -164,7 +164,7 @@ func (h *history) checkBank(r pastRun, files ...string) {
 	if files == nil {
 		source = bob[:3]
 	}
-	if b := h.holds(r, append(source, "--grant", grant, passphrase, "--data", r.data, scores)...).Bank; !b.Granted {
+	if b := h.wantAuditPasses(r, append(source, "--grant", grant, passphrase, "--data", r.data, scores)...).Bank; !b.Granted {
 		h.t.Errorf("%s was replayed without the grant", r.id)
 	}
 }
@@ -178,12 +178,12 @@ func (h *history) check() {
 		byLog[r.log] = append(byLog[r.log], r.id)
 	}
 	for log, want := range byLog {
-		text := clitest.MustRun(h.t, "audit", "sessions", "--json", h.on(log, "auditor"))
+		text := clitest.MustRun(h.t, "audit", "sessions", "--json", h.configFlag(log, "auditor"))
 		holds := func(s auditedSession, id string) bool { return s.Holds && s.Session == id }
 		if got := decoded[[]auditedSession](h.t, text); !slices.EqualFunc(got, want, holds) {
 			h.t.Errorf("%s has %+v, want %s", log, got, want)
 		}
-		clitest.MustRun(h.t, "log", "check", h.on(log, "operator"))
+		clitest.MustRun(h.t, "log", "check", h.configFlag(log, "operator"))
 	}
 	for _, r := range h.runs {
 		h.checkBank(r)
@@ -228,9 +228,9 @@ func TestOldSessionOnANewLog(t *testing.T) {
 	h := newHistory(t, append(founders(), "dora")...)
 	h.memberLeaves()
 	h.newLog()
-	h.answer("auditor", "audit", "--session", h.runs[0].id) // the invitation selects the old log
+	h.mustRunAs("auditor", "audit", "--session", h.runs[0].id) // the invitation selects the old log
 	h.edit("auditor/config.yaml", "\ninvitation:", "\nlog: "+h.log+"\ninvitation:")
-	got := h.ask("auditor", "audit", "--session", h.runs[0].id)
+	got := h.runAs("auditor", "audit", "--session", h.runs[0].id)
 	if got.Status != cli.StatusFailed || strings.Contains(got.Stderr, "charlie") {
 		t.Errorf("%+v", got)
 	}
@@ -247,7 +247,7 @@ func TestMemberWithoutStreams(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	for month, want := range map[string]int{"2025-02": 3, "2025-03": 4} {
-		got := h.ask("auditor", "status", "--json", "--session", h.path("operator/invitation.txt@"+month))
+		got := h.runAs("auditor", "status", "--json", "--session", h.path("operator/invitation.txt@"+month))
 		if status := decoded[struct{ Members []string }](t, got.Stdout); len(status.Members) != want {
 			t.Errorf("%s: %+v", month, got)
 		}
@@ -273,12 +273,12 @@ func TestEvidenceOfSeveralRosters(t *testing.T) {
 		Invitation string
 		Consortium audit.Consortium
 		Others     []audit.Consortium `json:"other_consortia"`
-	}](t, h.answer("auditor", append(both, "--json")...))
+	}](t, h.mustRunAs("auditor", append(both, "--json")...))
 	if r.Invitation != h.invite() || len(r.Consortium.Members) != 3 || len(r.Others) != 1 ||
 		len(r.Others[0].Members) != 4 {
 		t.Fatalf("%+v", r)
 	}
-	text := h.answer("auditor", append(both, "--html", h.path("audit.html"))...)
+	text := h.mustRunAs("auditor", append(both, "--html", h.path("audit.html"))...)
 	for _, want := range []string{r.Invitation, r.Consortium.Fingerprint, r.Others[0].Fingerprint} {
 		if !strings.Contains(text, want) || !strings.Contains(h.read("audit.html"), want) {
 			t.Errorf("the text or the page lacks %s", want)
@@ -287,6 +287,6 @@ func TestEvidenceOfSeveralRosters(t *testing.T) {
 	// Without --session, the grant determines the roster.
 	later, grant := h.runs[1], h.path("bob.grant")
 	passphrase := "--passphrase-file=" + h.path("passphrase")
-	h.answer("bob", "audit", "grant", "--session", later.id, "--file", grant, passphrase)
-	h.holds(later, append(both[1:], h.on(h.log, "auditor"), "--grant", grant, passphrase, "--data", later.data)...)
+	h.mustRunAs("bob", "audit", "grant", "--session", later.id, "--file", grant, passphrase)
+	h.wantAuditPasses(later, append(both[1:], h.configFlag(h.log, "auditor"), "--grant", grant, passphrase, "--data", later.data)...)
 }

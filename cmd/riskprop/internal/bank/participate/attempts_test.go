@@ -29,7 +29,7 @@ func (l *league) wantHidden(month string, first, last int) {
 }
 
 // A bank sends its scores only once, and they reflect its current labels and settings.
-func TestStoryOfInputs(t *testing.T) {
+func TestSentScoresReflectCurrentInputs(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
@@ -41,7 +41,7 @@ func TestStoryOfInputs(t *testing.T) {
 		l.export("2025-01", 28, founders()...)
 		l.edit("alice/config.yaml", hidden, visible)
 		l.label(reportsOf(0, 4, "2025-01-10"))
-		alice := l.start("alice", "2025-01").waits("bob")
+		alice := l.start("alice", "2025-01").waitsFor("bob")
 		l.wantReported("2025-01", "risk_score", 0, 4)
 		l.edit("alice/config.yaml", visible, hidden)
 		l.label(accountOf("alice", 0) + ",cleared,2025-01-10\n" + reportsOf(1, 5, "2025-01-10"))
@@ -56,16 +56,16 @@ func TestStoryOfInputs(t *testing.T) {
 		l.edit("alice/config.yaml", hidden, visible)
 		calls := l.stall(name, "charlie", "alice", "bob")
 		l.label(reportsOf(2, 7, "2025-01-10"))
-		l.stand(name, month.Ready, "alice", "bob")
+		l.awaitStanding(name, month.Ready, "alice", "bob")
 		l.wantReported(name, "risk_score", 2, 7)
 		for _, c := range calls {
 			c.kill()
 		}
 		charlie := l.start("charlie", name)
-		l.stand(name, month.Starting, "charlie")
+		l.awaitStanding(name, month.Starting, "charlie")
 		charlie.kill()
 		calls = l.startAll(name, "alice", "bob")
-		l.stand(name, month.Running, "alice", "bob")
+		l.awaitStanding(name, month.Running, "alice", "bob")
 		l.edit("alice/config.yaml", visible, hidden)
 		l.finish(last, append(calls, l.start("charlie", name))...)
 		l.wantHidden(name, 2, 7)
@@ -129,7 +129,7 @@ func TestStoryOfInputs(t *testing.T) {
 		refused()
 		l.wantNoRecords(refused)
 		l.join(l.invite("--log=RISK2"), "alice", "auditor")
-		l.answer("operator", "log", "create")
+		l.mustRunAs("operator", "log", "create")
 		refused()
 		if !maps.Equal(before, l.files("alice/scores/run-2025-01")) {
 			t.Error("the results have changed")
@@ -141,7 +141,7 @@ func TestStoryOfInputs(t *testing.T) {
 }
 
 // Banks wait while their terms or payments disagree, and complete the month once they agree.
-func TestStoryOfTerms(t *testing.T) {
+func TestBanksWaitForMatchingTermsAndPayments(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
@@ -153,16 +153,16 @@ func TestStoryOfTerms(t *testing.T) {
 		calls := func() {
 			l.start("alice", name, "--dry-run").ends(cli.StatusOK, "ready")
 			l.start("bob", name, "--dry-run").ends(cli.StatusOK, "ready")
-			l.start("charlie", name).waits("alice").kill()
+			l.start("charlie", name).waitsFor("alice").kill()
 		}
 		calls()
 		l.wantNoRecords(calls)
 		fingerprint := l.amend(name, "covers:", "max_unmatched: 0.2\ncovers:")
 		l.join(fingerprint, "alice", "bob", "auditor")
 		others := l.startAll(name, "alice", "bob")
-		l.stand(name, month.Ready, "alice", "bob")
-		l.wantNoRecords(func() { l.start("charlie", name).waits("charlie").kill() })
-		charlie := l.start("charlie", name).waits("charlie")
+		l.awaitStanding(name, month.Ready, "alice", "bob")
+		l.wantNoRecords(func() { l.start("charlie", name).waitsFor("charlie").kill() })
+		charlie := l.start("charlie", name).waitsFor("charlie")
 		l.wantSessions("*")
 		l.join(fingerprint, "charlie")
 		l.finish("run-2025-01", append(others, charlie)...)
@@ -177,8 +177,8 @@ func TestStoryOfTerms(t *testing.T) {
 		fingerprint := l.invite("--from", name, "--codes", l.path("codes.yaml"))
 		l.join(fingerprint, "alice", "bob", "auditor")
 		calls := l.startAll(name, founders()...)
-		l.stand(name, month.Ready, "alice", "bob")
-		for _, bank := range l.stand(name, month.Behind, "charlie").Banks {
+		l.awaitStanding(name, month.Ready, "alice", "bob")
+		for _, bank := range l.awaitStanding(name, month.Behind, "charlie").Banks {
 			if bank.Awaited != (bank.Name == "charlie") {
 				t.Errorf("%+v", bank)
 			}
@@ -202,13 +202,13 @@ func TestStoryOfTerms(t *testing.T) {
 			}
 		}
 		l.wantSent(name)
-		var calls []*monthCall
+		var calls []*invocation
 		l.wantNoRecords(func() {
 			for _, bank := range founders() {
-				calls = append(calls, l.start(bank, name).waits("try2"))
+				calls = append(calls, l.start(bank, name).waitsFor("try2"))
 			}
 		})
-		l.stand(name, month.Paused, founders()...)
+		l.awaitStanding(name, month.Paused, founders()...)
 		l.write(payments, correct)
 		l.finish("run-2025-03-try2", calls...)
 		l.wantPlain(name, "run-2025-03-try2", founders()...)
@@ -222,14 +222,14 @@ func TestStoryOfTerms(t *testing.T) {
 		clitest.MustRun(t, "prepare", "--bank=charlie", "--month", name, "--out", l.path("charlie/data/"+name),
 			"--map", l.path("charlie/mapping.yaml"), "--invitation", l.path("operator/invitation.txt"),
 			l.path("charlie/exports/"+name))
-		l.answer("charlie", "party", "--session", l.path("charlie/accepted-invitation.txt@"+name))
+		l.mustRunAs("charlie", "party", "--session", l.path("charlie/accepted-invitation.txt@"+name))
 		l.finish("run-2025-04", calls...)
 		l.wantPlain(name, "run-2025-04", founders()...)
 	})
 }
 
 // The operator changes the consortium while the other banks are waiting for a killed bank.
-func TestStoryOfRepairs(t *testing.T) {
+func TestConsortiumChangesDuringStalledAttempt(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
@@ -268,7 +268,7 @@ func TestStoryOfRepairs(t *testing.T) {
 		fingerprint := change(name, founders())
 		restart()
 		l.join(fingerprint, "charlie")
-		charlie := l.start("charlie", name).waits("alice") // charlie's new key cannot abort the old session
+		charlie := l.start("charlie", name).waitsFor("alice") // charlie's new key cannot abort the old session
 		l.join(fingerprint, "alice", "bob", "auditor")
 		l.finish("run-2025-02-try2", append(calls, charlie)...)
 		l.wantPlain(name, "run-2025-02-try2", founders()...)
@@ -280,7 +280,7 @@ func TestStoryOfRepairs(t *testing.T) {
 		l.export(name, 28, founders()...)
 		calls := l.stall(name, "charlie", "alice", "bob")
 		fingerprint := l.invite("--log=RISK2", "--from", name)
-		l.answer("operator", "log", "create")
+		l.mustRunAs("operator", "log", "create")
 		l.join(fingerprint, everybody...)
 		l.finish("run-2025-03-try2", append(calls, l.start("charlie", name))...)
 		l.wantPlain(name, "run-2025-03-try2", founders()...)

@@ -10,7 +10,7 @@ import (
 
 // The report warns of an unsupported table shape, here a change feed, until the export is
 // corrected.
-func TestReportNamesAShape(t *testing.T) {
+func TestReportWarnsOfUnsupportedTableShape(t *testing.T) {
 	t.Parallel()
 	const month = "2025-01"
 	l := newLeague(t)

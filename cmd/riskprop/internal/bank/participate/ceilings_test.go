@@ -29,16 +29,16 @@ func TestMonthlyEnforcesCeilings(t *testing.T) {
 	l.start("bob", month, "--dry-run").ends(cli.StatusFailed, "failed")
 	l.start("bob", month).ends(cli.StatusFailed, "failed")
 	for _, command := range []string{"check", "doctor"} {
-		got := l.ask("bob", command, "--session", l.path("changed.yaml@"+month))
+		got := l.runAs("bob", command, "--session", l.path("changed.yaml@"+month))
 		if got.Status != cli.StatusFailed || !strings.Contains(fmt.Sprint(got), "max_accounts") {
 			t.Errorf("%s: %+v", command, got)
 		}
 	}
 
-	honest := []*monthCall{l.start("alice", month).waits("bob"), l.start("charlie", month)}
-	liar := l.month("bob", month)
-	liar.Session.Ceilings["bob"] = 2000 // local override; bob still signs the agreed terms
-	if _, err := liar.Run(t.Context()); party.VerdictOf(err) != party.VerdictAborted {
+	honest := []*invocation{l.start("alice", month).waitsFor("bob"), l.start("charlie", month)}
+	malicious := l.month("bob", month)
+	malicious.Session.Ceilings["bob"] = 2000 // local override; bob still signs the agreed terms
+	if _, err := malicious.Run(t.Context()); party.VerdictOf(err) != party.VerdictAborted {
 		t.Fatal(err)
 	}
 	for _, c := range honest {
@@ -48,7 +48,7 @@ func TestMonthlyEnforcesCeilings(t *testing.T) {
 		}
 	}
 	auditAlice := func() *audit.Session {
-		got := l.ask("alice", "audit", "--json", "--as=alice", "--session=run-"+month)
+		got := l.runAs("alice", "audit", "--json", "--as=alice", "--session=run-"+month)
 		return decoded[audit.Report](t, got.Stdout).Sessions[0]
 	}
 	if s := auditAlice(); s.Holds || !strings.HasPrefix(s.Problem, "bob ") {
@@ -61,7 +61,7 @@ func TestMonthlyEnforcesCeilings(t *testing.T) {
 
 	agree(leagueAccounts)
 	l.start("bob", month, "--dry-run").says("max_accounts").ends(cli.StatusOK, "ready")
-	if o := l.together(month, founders()...); o.Session != "run-2025-01-try2" {
+	if o := l.runTogether(month, founders()...); o.Session != "run-2025-01-try2" {
 		t.Errorf("%+v", o)
 	}
 }

@@ -20,7 +20,7 @@ import (
 // returns true.
 func (l *league) runWith(name string, at func(node.Event) bool, change func(stop func())) *riskprop.MonthOutcome {
 	l.t.Helper()
-	ctx, stop := context.WithTimeout(l.t.Context(), patience)
+	ctx, stop := context.WithTimeout(l.t.Context(), waitTimeout)
 	defer stop()
 	m := l.month("alice", name)
 	once := sync.OnceFunc(func() { change(stop) })
@@ -41,7 +41,7 @@ func inKeygen(e node.Event) bool { return e.Round == 2 }
 func atScores(e node.Event) bool { return e.Plan.Phase == propagate.Encryption }
 
 // downgradeRecord removes the fields that release 0.3.0 does not write from alice's monthly.json.
-func (l *league) asRelease3(name string) {
+func (l *league) downgradeRecord(name string) {
 	l.t.Helper()
 	path := "alice/data/" + name + "/alice/monthly.json"
 	record := decoded[map[string]json.RawMessage](l.t, l.read(path))
@@ -55,7 +55,7 @@ func (l *league) asRelease3(name string) {
 
 // With invitation format 1, a month has only one attempt. If a bank hides its reports during it, no
 // scores are sent until the setting is restored.
-func TestHidingReportsHoldsTheOnlyAttempt(t *testing.T) {
+func TestHidingReportsBlocksTheOnlyAttempt(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const hidden, visible = "reports: hidden", "reports: visible"
@@ -71,11 +71,11 @@ func TestHidingReportsHoldsTheOnlyAttempt(t *testing.T) {
 		{"a misspelled setting", "2025-01", "reports: hiden", func(*league, string) {}},
 		{"prepared by 0.3.0", "2025-02", hidden, func(l *league, month string) {
 			l.untilSession(month)
-			l.asRelease3(month)
+			l.downgradeRecord(month)
 		}},
 		{"begun by 0.3.0", "2025-03", hidden, func(l *league, month string) {
 			l.runWith(month, inKeygen, func(stop func()) { stop() })
-			l.asRelease3(month)
+			l.downgradeRecord(month)
 		}},
 	} {
 		l.step(c.name, func(t *testing.T, l *league) {
@@ -98,7 +98,7 @@ func TestHidingReportsHoldsTheOnlyAttempt(t *testing.T) {
 		l.export(name, 28, founders()...)
 		others := l.startAll(name, "bob", "charlie")
 		l.runWith(name, inKeygen, func(stop func()) { stop() })
-		l.asRelease3(name)
+		l.downgradeRecord(name)
 		l.finish("run-"+name, append(others, l.start("alice", name))...)
 	})
 }
@@ -108,7 +108,7 @@ func TestFilesThatVanishDuringAnAttempt(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()
-	begin := func(l *league, name string) []*monthCall {
+	begin := func(l *league, name string) []*invocation {
 		l.export(name, 28, founders()...)
 		return l.startAll(name, "bob", "charlie")
 	}
@@ -172,7 +172,7 @@ func TestFailedAttemptStaysAuditable(t *testing.T) {
 			}
 			l.finish(next, l.startAll(name, founders()...)...)
 			for _, session := range []string{"run-2025-01", next} {
-				l.answer("alice", "audit", "--as=alice", "--session", session)
+				l.mustRunAs("alice", "audit", "--as=alice", "--session", session)
 			}
 		})
 	}

@@ -28,7 +28,7 @@ func TestMonthOnTheCallersConnection(t *testing.T) {
 	clitest.Check(t, err)
 	defer m.Conn.Close()
 
-	others := []*monthCall{l.start("bob", month), l.start("charlie", month)}
+	others := []*invocation{l.start("bob", month), l.start("charlie", month)}
 	outcome, err := m.Run(t.Context())
 	clitest.Check(t, err)
 	for _, call := range others {

@@ -30,7 +30,7 @@ func (l *league) setTimes(folder string, modified time.Time) {
 
 // editKeepingTime edits a file while preserving its modification time. Callers keep the size
 // unchanged too.
-func (l *league) editUnseen(name, old, new string) {
+func (l *league) editKeepingTime(name, old, new string) {
 	l.t.Helper()
 	info, err := os.Stat(l.path(name))
 	clitest.Check(l.t, err)
@@ -64,8 +64,8 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 		l.finish("run-2025-01", others...)
 		l.touch("alice")
 		c := l.start("alice", "2025-01")
-		if c.ends(cli.StatusOK, "done"); strings.Contains(c.said, "warning") {
-			t.Error(c.said)
+		if c.ends(cli.StatusOK, "done"); strings.Contains(c.stderr, "warning") {
+			t.Error(c.stderr)
 		}
 	})
 	l.step("an unseen edit keeps the scores back until it is undone", func(t *testing.T, l *league) {
@@ -74,7 +74,7 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 		others := l.startAll("2025-02", "bob", "charlie")
 		o := l.runWith("2025-02", atScores, func(func()) {
 			l.awaitScores("2025-02") // otherwise alice would withdraw from the attempt
-			l.editUnseen(payments, "2025-02-01", "2025-02-02")
+			l.editKeepingTime(payments, "2025-02-01", "2025-02-02")
 		})
 		if o.State != "failed" {
 			t.Fatalf("%+v", o)
@@ -86,10 +86,10 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 	l.step("an unseen edit during the wait costs only an attempt", func(t *testing.T, l *league) {
 		const data = "alice/data/2025-03/alice/"
 		l.export("2025-03", 28, founders()...)
-		waiting := l.start("alice", "2025-03").waits("bob")
+		waiting := l.start("alice", "2025-03").waitsFor("bob")
 		before := l.read(data + "transactions.csv")
 		l.write(data+"notes.txt", "a person's notes")
-		l.editUnseen("alice/exports/2025-03/payments.csv", "2025-03-01", "2025-03-02")
+		l.editKeepingTime("alice/exports/2025-03/payments.csv", "2025-03-01", "2025-03-02")
 		l.finish("run-2025-03-try2", append(l.startAll("2025-03", "bob", "charlie"), waiting)...)
 		if l.read(data+"transactions.csv") == before || l.read(data+"notes.txt") == "" {
 			t.Error("the month has run on the old data")
@@ -101,15 +101,15 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 		l.start("alice", "2025-03").ends(cli.StatusOK, "done")
 		l.touch("alice")
 		c := l.start("alice", "2025-01")
-		if c.ends(cli.StatusOK, "done"); strings.Contains(c.said, "warning") {
-			t.Error(c.said)
+		if c.ends(cli.StatusOK, "done"); strings.Contains(c.stderr, "warning") {
+			t.Error(c.stderr)
 		}
 	})
 	l.step("a dry run notices an unseen edit of a finished month", func(t *testing.T, l *league) {
-		l.editUnseen(january+"/payments.csv", "2025-01-01", "2025-01-02")
+		l.editKeepingTime(january+"/payments.csv", "2025-01-01", "2025-01-02")
 		c := l.start("alice", "2025-01", "--dry-run")
-		if c.ends(cli.StatusOK, "done"); !strings.Contains(c.said, "--repeat") {
-			t.Error(c.said)
+		if c.ends(cli.StatusOK, "done"); !strings.Contains(c.stderr, "--repeat") {
+			t.Error(c.stderr)
 		}
 	})
 	l.step("a copy revokes no acceptance", func(t *testing.T, l *league) {
@@ -118,10 +118,10 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 		l.touch("alice")
 		l.start("alice", "2025-04", "--accept", code).ends(cli.StatusOK, "accepted")
 		l.export("2025-04", 7, "alice")
-		l.start("alice", "2025-04").waits("bob").kill()
+		l.start("alice", "2025-04").waitsFor("bob").kill()
 		l.remove("alice/alice-2025-04.export.json") // release 0.4.0 did not write this file
 		l.touch("alice")
-		l.start("alice", "2025-04").waits("bob").kill()
+		l.start("alice", "2025-04").waitsFor("bob").kill()
 	})
 }
 
@@ -138,7 +138,7 @@ func TestRestoredBank(t *testing.T) {
 			l.edit("alice/config.yaml", "learn: false", "learn: true")
 			l.label(reportsOf(0, 5, name+"-10"))
 			l.export(name, 28, founders()...)
-			l.together(name, founders()...)
+			l.runTogether(name, founders()...)
 			const scores = "alice/scores/run-2025-01/scores.csv"
 			want := l.read(scores)
 			for _, c := range []struct {

@@ -16,7 +16,7 @@ func TestDryRunOfACorrectedExport(t *testing.T) {
 	l := newLeague(t)
 	l.serve()
 	l.export(month, 28, founders()...)
-	l.together(month, founders()...)
+	l.runTogether(month, founders()...)
 	before := l.files("alice/data", "alice/scores")
 
 	l.export(month, 27, "alice")

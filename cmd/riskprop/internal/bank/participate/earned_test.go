@@ -36,7 +36,7 @@ func TestCapacityAndEarned(t *testing.T) {
 	l := newLeague(t)
 	l.export(first, 28, founders()...)
 	l.edit("alice/config.yaml", "# alerts: 300", "alerts: 5")
-	report := func() { l.answer("alice", "report", "--month", first) }
+	report := func() { l.mustRunAs("alice", "report", "--month", first) }
 
 	for _, capacity := range []int{5, 2} {
 		ctx, stop := context.WithCancel(t.Context())
@@ -47,7 +47,7 @@ func TestCapacityAndEarned(t *testing.T) {
 		l.wantCapacity(localFolder(first)+"/local-cases.csv", capacity, func() { l.onLocal(first, "report") })
 	}
 	l.serve()
-	l.together(first, founders()...)
+	l.runTogether(first, founders()...)
 	l.wantCapacity(run+"/cases.csv", 5, report)
 
 	kept := []string{frozen, run + "/scores.csv", "alice/data/" + first + "/alice/accounts.csv"}
@@ -62,7 +62,7 @@ func TestCapacityAndEarned(t *testing.T) {
 	good := l.read(frozen)
 	l.write(frozen, "{")
 	l.export(second, 28, founders()...)
-	l.together(second, founders()...)
+	l.runTogether(second, founders()...)
 	january := func() analysis.EarnedMonth {
 		l.start("alice", second).ends(cli.StatusOK, "done")
 		return decoded[analysis.Earned](t, l.read("alice/scores/run-"+second+"/earned.json")).Months[0]

@@ -11,7 +11,7 @@ import (
 )
 
 // An alarm is cleared only by correcting the export or explicitly accepting the alarm.
-func TestStoryOfExports(t *testing.T) {
+func TestExportAlarmsNeedCorrectionOrAcceptance(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)

@@ -33,8 +33,8 @@ type forgetResult struct {
 func (l *league) forget(party string, status int, results string, flags ...string) forgetResult {
 	l.t.Helper()
 	c := l.launch(party, append([]string{"forget", "--json"}, flags...)...)
-	if err := clitest.Exited(c.wait(), c.said, status); err != nil {
-		l.t.Fatalf("%s %q: %v: %s%s", party, flags, err, &c.stdout, c.said)
+	if err := clitest.Exited(c.wait(), c.stderr, status); err != nil {
+		l.t.Fatalf("%s %q: %v: %s%s", party, flags, err, &c.stdout, c.stderr)
 	}
 	r := decoded[forgetResult](l.t, c.stdout.String())
 	var got []string
@@ -42,13 +42,13 @@ func (l *league) forget(party string, status int, results string, flags ...strin
 		got = append(got, strings.Join(slices.Concat([]string{log.Log, log.Result}, log.Awaited, log.Left), " "))
 	}
 	if strings.Join(got, ", ") != results {
-		l.t.Fatalf("%s %q: %q, want %s: %s", party, flags, got, results, c.said)
+		l.t.Fatalf("%s %q: %q, want %s: %s", party, flags, got, results, c.stderr)
 	}
 	return r
 }
 
 // filesContaining returns the party and server files that contain text.
-func (l *league) holders(text string) (names []string) {
+func (l *league) filesContaining(text string) (names []string) {
 	for path, content := range l.files(".") {
 		if strings.Contains(content, text) {
 			name, _ := filepath.Rel(l.dir, path)
@@ -81,7 +81,7 @@ func TestForget(t *testing.T) {
 	long.Test(t)
 	const gone, before = "ACCT-GONE", "--before=2026-02"
 	banks := append(founders(), "dora")
-	l := foundLeague(t, banks, leagueTemplate, "--from", "2026-01")
+	l := newLeagueWith(t, banks, leagueTemplate, "--from", "2026-01")
 	stop := l.serve()
 	defer func() { stop() }()
 	operator := "--config=" + l.path("operator/config.yaml")
@@ -97,15 +97,15 @@ func TestForget(t *testing.T) {
 
 	// January keeps its original log while the banks gradually accept an invitation with monthly
 	// logs.
-	waiting := l.start("alice", "2026-01").waits("bob")
+	waiting := l.start("alice", "2026-01").waitsFor("bob")
 	l.forget("alice", cli.StatusFailed, "", before, "--yes")
 	fingerprint := l.invite(append(l.roster(founders()...), "--from", "2026-02", "--log", "RISK-MONTH")...)
 	l.join(fingerprint, "alice", "auditor")
-	l.together("2026-01", banks[1:]...)
+	l.runTogether("2026-01", banks[1:]...)
 	waiting.ends(cli.StatusOK, "done")
 	l.join(fingerprint, banks[1:]...)
 	clitest.MustRun(t, "log", "create", operator)
-	l.together("2026-02", founders()...)
+	l.runTogether("2026-02", founders()...)
 	clitest.MustRun(t, "log", "backup", operator, "--out", l.path("operator/backups"))
 
 	l.write("alice/scores/run-2026-01/notes.txt", gone)
@@ -157,7 +157,7 @@ func TestForget(t *testing.T) {
 	stop()
 	stop = func() {}
 	for _, text := range []string{gone, "parts.RISK.risk."} {
-		if names := l.holders(text); names != nil {
+		if names := l.filesContaining(text); names != nil {
 			t.Errorf("%s is still in %q", text, names)
 		}
 	}
@@ -193,7 +193,7 @@ func TestRepeatKeepsCopies(t *testing.T) {
 	l := newLeague(t)
 	l.serve()
 	l.export(name, 28, founders()...)
-	l.together(name, founders()...)
+	l.runTogether(name, founders()...)
 	copies := []struct{ from, to, edited string }{
 		{"alice/scores/run-2025-01", "alice/scores/run-2025-01-2", "/cases.csv"},
 		{"alice/data/2025-01/alice", "alice/data/2025-01/alice.run-2025-01", "/accounts.csv"},
@@ -204,8 +204,8 @@ func TestRepeatKeepsCopies(t *testing.T) {
 	}
 	l.join(l.invite("--repeat", name), founders()...)
 	l.finish("run-2025-01-2", l.startAll(name, founders()...)...)
-	l.answer("alice", "audit", "--as=alice", "--session=run-2025-01")
-	l.answer("alice", "forget", "--before=2025-02", "--yes")
+	l.mustRunAs("alice", "audit", "--as=alice", "--session=run-2025-01")
+	l.mustRunAs("alice", "forget", "--before=2025-02", "--yes")
 	for _, c := range copies {
 		if _, err := os.Stat(l.path(c.to)); err == nil || l.read(c.to+".kept"+c.edited) != "notes" {
 			t.Errorf("%s remains, or the copy has changed", c.to)

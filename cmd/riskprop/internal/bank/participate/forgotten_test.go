@@ -19,7 +19,7 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 	l := newLeague(t, "--from", name, "--log", "RISK-MONTH")
 	defer l.serve()()
 	output := func(party string, args ...string) string {
-		return l.ask(party, append(args, "--json")...).Stdout
+		return l.runAs(party, append(args, "--json")...).Stdout
 	}
 	wantAdvice := func(reader string, want ...string) {
 		t.Helper()
@@ -32,7 +32,7 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 		}
 	}
 	l.export(name, 28, founders()...)
-	l.together(name, founders()...)
+	l.runTogether(name, founders()...)
 	l.forget("alice", cli.StatusOK, log+" released", "--before", monthsAgo(1), "--yes")
 	l.forgeConsents("bob", log)
 
@@ -57,7 +57,7 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 	// Once the repeat excludes alice, she has only her saved heads. A strict audit must still pass.
 	clitest.MustRun(t, "init", "dora", "--dir", l.path("dora"))
 	l.join(l.invite(append(l.roster("bob", "charlie", "dora"), "--repeat", name)...), "alice")
-	if got := l.ask("alice", "audit", "sessions", "--strict", "--until", name); got.Status != cli.StatusOK {
+	if got := l.runAs("alice", "audit", "sessions", "--strict", "--until", name); got.Status != cli.StatusOK {
 		t.Errorf("%+v", got)
 	}
 }

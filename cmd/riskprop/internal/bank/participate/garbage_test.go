@@ -24,7 +24,7 @@ func runtimeMetric(name string) uint64 {
 
 // GOGC must be adjusted promptly after a collection, because the heap could triple before the next
 // one.
-func TestGarbageFollowsTheHeap(t *testing.T) {
+func TestGCPercentTracksLiveHeap(t *testing.T) {
 	const setting, cycles = "/gc/gogc:percent", "/gc/cycles/total:gc-cycles"
 	t.Setenv("GOGC", "")
 	await := func(want uint64, meanwhile func()) {

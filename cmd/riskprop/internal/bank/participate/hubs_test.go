@@ -11,7 +11,7 @@ func TestMonthKeepsItsHubLimit(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const month, session = "2025-01", "run-2025-01"
-	l := foundLeague(t, founders(), "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
+	l := newLeagueWith(t, founders(), "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
 		"method: neighbourhood\nalert_share: 0.25\ncovers: MONTH\n")
 	l.export(month, 28, founders()...)
 	l.serve()
@@ -32,6 +32,6 @@ func TestMonthKeepsItsHubLimit(t *testing.T) {
 			t.Errorf("%s has the limit %d, want %d", bank, run.Rules.HubLimit, want)
 		}
 	}
-	l.answer("alice", "audit", "--session", session, "--as", "alice",
+	l.mustRunAs("alice", "audit", "--session", session, "--as", "alice",
 		"--scores", l.path("alice/scores/"+session+"/scores.csv"))
 }

@@ -15,7 +15,7 @@ import (
 // joinWith runs "riskprop join" with an invitation file and checks the exit status.
 func (l *league) joinWith(status int, name, file, fingerprint string, flags ...string) clitest.Outcome {
 	l.t.Helper()
-	got := l.ask(name, append([]string{"join", l.path(file), "--json", "--fingerprint", fingerprint}, flags...)...)
+	got := l.runAs(name, append([]string{"join", l.path(file), "--json", "--fingerprint", fingerprint}, flags...)...)
 	if got.Status != status {
 		l.t.Fatalf("%s joins with %s: want status %d: %+v", name, file, status, got)
 	}
@@ -76,7 +76,7 @@ func TestJoin(t *testing.T) {
 		}
 	})
 	untouched("a member invites", func() {
-		if got := l.ask("alice", "invite", "--log=OTHER"); got.Status != cli.StatusFailed {
+		if got := l.runAs("alice", "invite", "--log=OTHER"); got.Status != cli.StatusFailed {
 			t.Errorf("%+v", got)
 		}
 	})

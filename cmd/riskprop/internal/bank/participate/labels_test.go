@@ -12,7 +12,7 @@ import (
 )
 
 // A damaged labels file does not block a month, but a drop in the number of reports does.
-func TestStoryOfLabels(t *testing.T) {
+func TestDamagedLabelsAndLostReports(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
@@ -55,14 +55,14 @@ func TestStoryOfLabels(t *testing.T) {
 	l.step("the month runs, and the bank is told", func(t *testing.T, l *league) {
 		l.serve()
 		l.label(reportsOf(0, 0, "2025-02") + reportsOf(9, 9, accountOf("alice", 9)) + "x,<b>" + accountMark + "\n")
-		c := l.start("alice", "2025-02", "--json-logs").waits("bob")
+		c := l.start("alice", "2025-02", "--json-logs").waitsFor("bob")
 		wantMetric(t, "unreadable", "1")
 		wantMetric(t, "unknown", "1")
-		l.together("2025-02", "bob", "charlie")
+		l.runTogether("2025-02", "bob", "charlie")
 		o := c.ends(cli.StatusOK, "done")
 		l.wantTrained(&o, map[string]int{"2025-01": 6, "2025-02": 1})
 		page := l.read("alice/" + o.Report)
-		for _, text := range []string{c.said, c.stdout.String(), page} {
+		for _, text := range []string{c.stderr, c.stdout.String(), page} {
 			if !strings.Contains(text, "labels.csv:3") || strings.Contains(text, accountMark) != (text == page) {
 				t.Error(text)
 			}
@@ -78,7 +78,7 @@ func TestStoryOfLabels(t *testing.T) {
 		if strings.Contains(l.read("alice/"+o.Report), `id="outcomes"`) {
 			t.Error("the page keeps its warning")
 		}
-		l.answer("alice", "report", "--month=2025-02")
+		l.mustRunAs("alice", "report", "--month=2025-02")
 		if got := l.read("alice/scores/run-2025-02/cases.csv"); got != cases {
 			t.Errorf("report:\n%s\nmonthly:\n%s", got, cases)
 		}

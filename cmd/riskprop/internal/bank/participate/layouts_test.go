@@ -11,7 +11,7 @@ import (
 )
 
 // An export column is renamed in March, after February's alarms were accepted.
-func TestStoryOfLayouts(t *testing.T) {
+func TestExportLayoutChange(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	l := newLeague(t)

@@ -34,7 +34,7 @@ cash: {in: [cash]}
 `
 
 // waitTimeout is how long a test waits for a process or a server.
-const patience = 2 * time.Minute
+const waitTimeout = 2 * time.Minute
 
 // leagueAccounts is the number of accounts of each bank.
 const leagueAccounts = 16
@@ -51,13 +51,13 @@ type league struct {
 // the server.
 func newLeague(t *testing.T, flags ...string) *league {
 	t.Helper()
-	l := foundLeague(t, founders(), leagueTemplate, flags...)
+	l := newLeagueWith(t, founders(), leagueTemplate, flags...)
 	l.banks = append(founders(), "dora")
 	return l
 }
 
 // newLeagueWith is like newLeague, but uses the given members and template.
-func foundLeague(t *testing.T, members []string, template string, flags ...string) *league {
+func newLeagueWith(t *testing.T, members []string, template string, flags ...string) *league {
 	t.Helper()
 	l := &league{t, t.TempDir(), members}
 	port := clitest.FreePorts(t, 1)
@@ -69,7 +69,7 @@ func foundLeague(t *testing.T, members []string, template string, flags ...strin
 		l.write(name+"/mapping.yaml", leagueMapping)
 	}
 	clitest.MustRun(t, append([]string{"server-config", "--out", l.path("nats"), "--dev-ca", "--monitor-port=0",
-		fmt.Sprint("--port=", port), "--max-store", clitest.MaxStore}, l.publics(members...)...)...)
+		fmt.Sprint("--port=", port), "--max-store", clitest.MaxStore}, l.publicFiles(members...)...)...)
 	l.write("template.yaml", template)
 	flags = append(flags, "--session", l.path("template.yaml"), "--ca", l.path("nats/ca.pem"),
 		fmt.Sprint("--server=tls://127.0.0.1:", port))
@@ -126,7 +126,7 @@ func (l *league) files(folders ...string) map[string]string {
 }
 
 // publicFiles returns the public key files of members, the operator and the auditor.
-func (l *league) publics(members ...string) (files []string) {
+func (l *league) publicFiles(members ...string) (files []string) {
 	for _, name := range append([]string{"operator", "auditor"}, members...) {
 		files = append(files, l.path(name+"/"+name+".pub.yaml"))
 	}
@@ -140,7 +140,7 @@ func (l *league) roster(members ...string) []string {
 		codes += fmt.Sprintf("  %s: %s\n", bicOf(name), name)
 	}
 	l.write("codes.yaml", codes)
-	return append(l.publics(members...), "--codes", l.path("codes.yaml"))
+	return append(l.publicFiles(members...), "--codes", l.path("codes.yaml"))
 }
 
 // invite issues an invitation and returns its fingerprint.
@@ -234,18 +234,18 @@ func reportsOf(first, last int, date string) (lines string) {
 func (l *league) label(lines string) { l.write("alice/labels.csv", "id,label,date\n"+lines) }
 
 // invocation is a riskprop subprocess, usually "riskprop monthly".
-type monthCall struct {
+type invocation struct {
 	t      *testing.T
 	cmd    *exec.Cmd
 	stdout bytes.Buffer
 	lines  *bufio.Scanner // scans standard error
-	said   string         // standard error read so far
+	stderr string         // standard error read so far
 }
 
 // command returns a riskprop command for the named party's directory. Test cleanup kills it if
 // necessary.
 func (l *league) command(name string, args ...string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(l.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(l.t.Context(), waitTimeout)
 	cmd := exec.CommandContext(ctx, "riskprop", args...)
 	cmd.Dir = l.path(name)
 	l.t.Cleanup(func() {
@@ -256,15 +256,15 @@ func (l *league) command(name string, args ...string) *exec.Cmd {
 }
 
 // start starts "riskprop monthly" for bank.
-func (l *league) start(bank, month string, flags ...string) *monthCall {
+func (l *league) start(bank, month string, flags ...string) *invocation {
 	l.t.Helper()
 	return l.launch(bank, append([]string{"monthly", "--json", "--month", month}, flags...)...)
 }
 
 // launch starts a riskprop command in bank's directory.
-func (l *league) launch(bank string, args ...string) *monthCall {
+func (l *league) launch(bank string, args ...string) *invocation {
 	l.t.Helper()
-	c := &monthCall{t: l.t, cmd: l.command(bank, args...)}
+	c := &invocation{t: l.t, cmd: l.command(bank, args...)}
 	c.cmd.Stdout = &c.stdout
 	stderr, err := c.cmd.StderrPipe()
 	if err == nil {
@@ -278,67 +278,67 @@ func (l *league) launch(bank string, args ...string) *monthCall {
 }
 
 // next reads a line of standard error.
-func (c *monthCall) next() bool {
+func (c *invocation) next() bool {
 	more := c.lines.Scan()
-	c.said += c.lines.Text() + "\n"
+	c.stderr += c.lines.Text() + "\n"
 	return more
 }
 
 // waitsFor blocks until the process reports that it is waiting for bank.
-func (c *monthCall) waits(bank string) *monthCall {
+func (c *invocation) waitsFor(bank string) *invocation {
 	c.t.Helper()
 	for c.next() {
 		if line := c.lines.Text(); strings.Contains(line, "Waiting") && strings.Contains(line, bank) {
 			return c
 		}
 	}
-	c.t.Fatalf("it does not wait for %s: %s", bank, c.said)
+	c.t.Fatalf("it does not wait for %s: %s", bank, c.stderr)
 	return nil
 }
 
 // says blocks until the process prints text to standard error.
-func (c *monthCall) says(text string) *monthCall {
+func (c *invocation) says(text string) *invocation {
 	c.t.Helper()
 	for c.next() {
 		if strings.Contains(c.lines.Text(), text) {
 			return c
 		}
 	}
-	c.t.Fatalf("it does not say %q: %s", text, c.said)
+	c.t.Fatalf("it does not say %q: %s", text, c.stderr)
 	return nil
 }
 
-func (c *monthCall) wait() error {
+func (c *invocation) wait() error {
 	for c.next() {
 	}
 	return c.cmd.Wait()
 }
 
-func (c *monthCall) kill() {
+func (c *invocation) kill() {
 	_ = c.cmd.Process.Kill() // the process may already have exited
 	_ = c.wait()
 }
 
 // ends waits for the process and checks its exit status and reported state.
-func (c *monthCall) ends(status int, state string) riskprop.MonthOutcome {
+func (c *invocation) ends(status int, state string) riskprop.MonthOutcome {
 	c.t.Helper()
-	if err := clitest.Exited(c.wait(), c.said, status); err != nil {
-		c.t.Fatalf("%s: %v: %s%s", c.cmd.Dir, err, &c.stdout, c.said)
+	if err := clitest.Exited(c.wait(), c.stderr, status); err != nil {
+		c.t.Fatalf("%s: %v: %s%s", c.cmd.Dir, err, &c.stdout, c.stderr)
 	}
 	o := decoded[riskprop.MonthOutcome](c.t, c.stdout.String())
 	if o.State != state || (o.Reason == "") != (status == cli.StatusOK) {
-		c.t.Fatalf("%s: want %s: %s%s", c.cmd.Dir, state, &c.stdout, c.said)
+		c.t.Fatalf("%s: want %s: %s%s", c.cmd.Dir, state, &c.stdout, c.stderr)
 	}
 	if status == cli.StatusEnded && o.Run != nil && o.LocalReport == "" {
-		c.t.Errorf("%s has no local report: %s%s", c.cmd.Dir, &c.stdout, c.said)
+		c.t.Errorf("%s has no local report: %s%s", c.cmd.Dir, &c.stdout, c.stderr)
 	}
 	return o
 }
 
 // runTogether runs month concurrently at banks and returns the first bank's outcome.
-func (l *league) together(month string, banks ...string) riskprop.MonthOutcome {
+func (l *league) runTogether(month string, banks ...string) riskprop.MonthOutcome {
 	l.t.Helper()
-	var calls []*monthCall
+	var calls []*invocation
 	for _, bank := range banks {
 		calls = append(calls, l.start(bank, month))
 	}

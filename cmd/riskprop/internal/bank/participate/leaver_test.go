@@ -44,10 +44,10 @@ func TestLeaverFinishesWithABankThatHasNewKeys(t *testing.T) {
 	}
 	l.serve()
 	l.export(last, 4, founders()...)
-	l.together(last, founders()...)
+	l.runTogether(last, founders()...)
 
 	expel := []string{"server-config", "--accounts=conf", "--out", l.path("nats")}
-	clitest.MustRun(t, append(expel, l.publics("alice", "bob", "dora")...)...)
+	clitest.MustRun(t, append(expel, l.publicFiles("alice", "bob", "dora")...)...)
 	l.invite("--accounts", l.path("nats"))
 	if strings.Contains(l.read("nats/accounts.conf"), login("charlie")) {
 		t.Error("charlie cannot be removed for good")

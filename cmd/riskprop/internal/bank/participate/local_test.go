@@ -107,12 +107,12 @@ func TestLocalReport(t *testing.T) {
 	l.step("a new reason computes nothing", func(t *testing.T, l *league) {
 		scores := localFolder(first) + "/local-scores.csv"
 		before := l.stat(scores).ModTime()
-		c := l.start("alice", first).waits("bob")
+		c := l.start("alice", first).waitsFor("bob")
 		l.wantLocal(first, "bob", "charlie")
 		o := l.start("alice", first).ends(cli.StatusOK, "running")
 		l.pasteRequest("alice", l.read("alice/"+o.LocalReport))
 		if o.LocalReport != "scores/local/2025-01/local-report.html" || !l.stat(scores).ModTime().Equal(before) {
-			t.Errorf("%+v: %s", o, c.said)
+			t.Errorf("%+v: %s", o, c.stderr)
 		}
 		c.kill()
 		files := l.files(localFolder(first))
@@ -123,7 +123,7 @@ func TestLocalReport(t *testing.T) {
 	})
 
 	l.step("commands", func(t *testing.T, l *league) {
-		if o := l.ask("alice", "report", "--month", first); o.Status != cli.StatusFailed {
+		if o := l.runAs("alice", "report", "--month", first); o.Status != cli.StatusFailed {
 			t.Errorf("--month selects it: %+v", o)
 		}
 		l.onLocal(first, "explain", accountOf("alice", 0))
@@ -137,7 +137,7 @@ func TestLocalReport(t *testing.T) {
 
 	l.step("new labels, then the joint result", func(t *testing.T, l *league) {
 		l.write("alice/scores/local/.stage.riskprop-AAAAAAAAAA.tmp/new/local-scores.csv", "of a killed call")
-		c := l.start("alice", first).waits("bob")
+		c := l.start("alice", first).waitsFor("bob")
 		restore := l.spoilLocal(first)
 		c.says("cannot update the local report")
 		restore()
@@ -145,7 +145,7 @@ func TestLocalReport(t *testing.T) {
 		c.says(wroteLocal)
 		l.wantOutcomes(localFolder(first) + "/local-cases.csv")
 		l.write("bob/scores/local", "a file in the way")
-		l.together(first, "bob", "charlie")
+		l.runTogether(first, "bob", "charlie")
 		o := c.ends(cli.StatusOK, "done")
 		if left, _ := os.ReadDir(l.path("alice/scores")); o.LocalReport != "" || len(left) != 1 {
 			t.Errorf("%+v, %v", o, left)
@@ -168,7 +168,7 @@ func TestLocalReport(t *testing.T) {
 		l.start("alice", second).ends(cli.StatusOK, "export")
 		l.wantLocal(second, "removed")
 		l.export(second, 28, "alice")
-		l.start("alice", second).waits("bob").kill()
+		l.start("alice", second).waitsFor("bob").kill()
 		l.wantAlone(second, flow...)
 		o := decoded[struct{ Previous string }](t, l.onLocal(second, "report"))
 		if filepath.Base(o.Previous) != "run-"+first {
@@ -201,18 +201,18 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 	t.Parallel()
 	const missed, next = "2025-01", "2025-02"
 	present := []string{"bob", "charlie", "dalice"} // "dalice" deliberately resembles the absent "alice"
-	template := strings.Replace(sparingTemplate, "periods: 1\niterations: 1\ndelta: 0.8\n", "method: neighbourhood\n", 1)
-	l := foundLeague(t, append([]string{"alice"}, present...), template)
+	template := strings.Replace(absenceTemplate, "periods: 1\niterations: 1\ndelta: 0.8\n", "method: neighbourhood\n", 1)
+	l := newLeagueWith(t, append([]string{"alice"}, present...), template)
 	l.serve()
 	l.export(missed, 28, l.banks...)
 
 	l.step("the participants", func(t *testing.T, l *league) {
 		clitest.Check(t, os.Mkdir(l.path("all"), 0o700))
 		for i, c := range l.startAll(missed, present...) {
-			before := len(c.says("continues without alice").said)
+			before := len(c.says("continues without alice").stderr)
 			c.ends(cli.StatusOK, "done")
-			if strings.Contains(c.said[before:], " about the data in ") {
-				t.Error(c.said)
+			if strings.Contains(c.stderr[before:], " about the data in ") {
+				t.Error(c.stderr)
 			}
 			bank := present[i]
 			clitest.Check(t, os.Symlink(l.path(bank+"/data/"+missed+"/"+bank), l.path("all/"+bank)))
@@ -227,13 +227,13 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 			strings.Count(l.read(dir+"/unmatched.csv"), "\n") != 1 {
 			t.Errorf("%+v", run)
 		}
-		l.answer("bob", "explain", accountOf("bob", 1), "--month", missed)
-		l.answer("bob", "report", "--alerts=5", "--month", missed)
+		l.mustRunAs("bob", "explain", accountOf("bob", 1), "--month", missed)
+		l.mustRunAs("bob", "report", "--alerts=5", "--month", missed)
 		if page := l.read(dir + "/report.html"); !strings.Contains(page, `id="absent"`) ||
 			strings.Contains(page, "not a member") {
 			t.Error("the report does not say that alice was absent")
 		}
-		l.answer("bob", "request", "--case=1", "--all", "--out", l.path("requests"), "--month", missed)
+		l.mustRunAs("bob", "request", "--case=1", "--all", "--out", l.path("requests"), "--month", missed)
 	})
 
 	l.step("the latecomer", func(t *testing.T, l *league) {
@@ -248,12 +248,12 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 		l.join(l.invite("--from", next, "--session", l.path("changed.yaml")), l.banks...)
 		l.export(next, 28, l.banks...)
 		l.label(reportsOf(0, 7, ""))
-		o := l.together(next, l.banks...)
+		o := l.runTogether(next, l.banks...)
 		l.wantTrained(&o, map[string]int{missed: 8})
 		l.wantOutcomes(localFolder(missed) + "/local-cases.csv")
 		l.wantLocal(missed, "without")
 		for bank, want := range map[string]string{"alice": "", "bob": l.path("bob/scores/run-" + missed)} {
-			got := decoded[struct{ Previous string }](t, l.answer(bank, "report", "--json", "--month", next))
+			got := decoded[struct{ Previous string }](t, l.mustRunAs(bank, "report", "--json", "--month", next))
 			if got.Previous != want || strings.Count(l.read(bank+"/scores/run-"+next+"/unmatched.csv"), "\n") != 1 {
 				t.Errorf("%s has unmatched payments, or compares with %q", bank, got.Previous)
 			}
@@ -264,18 +264,18 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 
 // The ledger reader rejects an outside bank whose name differs from a member's only in punctuation.
 // An absent member must not trigger that check.
-func TestAbsentNamesake(t *testing.T) {
+func TestAbsentBankWithSimilarName(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name = "2025-01"
-	l := foundLeague(t, append(founders(), "a-lice"), sparingTemplate)
+	l := newLeagueWith(t, append(founders(), "a-lice"), absenceTemplate)
 	l.serve()
 	l.export(name, 28, founders()...)
-	session := l.together(name, founders()...).Session
-	l.answer("bob", "report", "--month", name)
-	l.answer("bob", "audit", "--as=bob", "--session", session, "--scores", l.path("bob/scores/"+session+"/scores.csv"))
+	session := l.runTogether(name, founders()...).Session
+	l.mustRunAs("bob", "report", "--month", name)
+	l.mustRunAs("bob", "audit", "--as=bob", "--session", session, "--scores", l.path("bob/scores/"+session+"/scores.csv"))
 	l.write("passphrase", "correct horse battery staple")
-	l.answer("bob", "audit", "grant", "--session", session, "--out", l.path("grant"),
+	l.mustRunAs("bob", "audit", "grant", "--session", session, "--out", l.path("grant"),
 		"--passphrase-file", l.path("passphrase"))
 }
 

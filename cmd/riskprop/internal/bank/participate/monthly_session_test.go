@@ -16,13 +16,13 @@ import (
 )
 
 // runAs runs a command in-process as the named party.
-func (l *league) ask(name string, args ...string) clitest.Outcome {
+func (l *league) runAs(name string, args ...string) clitest.Outcome {
 	l.t.Helper()
 	return clitest.Run(l.t, append(args, "--config", l.path(name+"/config.yaml"))...)
 }
 
 // mustRunAs is like runAs, but requires success and returns standard output.
-func (l *league) answer(name string, args ...string) string {
+func (l *league) mustRunAs(name string, args ...string) string {
 	l.t.Helper()
 	return clitest.MustRun(l.t, append(args, "--config", l.path(name+"/config.yaml"))...)
 }
@@ -36,7 +36,7 @@ type auditedSession struct {
 
 func (l *league) sessions() []auditedSession {
 	l.t.Helper()
-	return decoded[[]auditedSession](l.t, l.answer("auditor", "audit", "sessions", "--json"))
+	return decoded[[]auditedSession](l.t, l.mustRunAs("auditor", "audit", "sessions", "--json"))
 }
 
 // wantMetric checks whether a line in alice's node_exporter files matches pattern.
@@ -75,7 +75,7 @@ func TestMonthlyMonths(t *testing.T) {
 	})
 
 	step("the first month, called twice at once", func(t *testing.T, l *league) {
-		first := l.start("alice", "2025-01").waits("bob")
+		first := l.start("alice", "2025-01").waitsFor("bob")
 		l.start("alice", "2025-01").ends(cli.StatusOK, "running")
 		l.wantMetric(`monthly_state_timestamp_seconds\{month="2025-01",party="alice",state="running"\}`, true)
 		bob := l.start("bob", "2025-01")
@@ -114,8 +114,8 @@ func TestMonthlyMonths(t *testing.T) {
 		l.label(reportsOf(0, 4, ""))
 		fingerprint := l.amend("2025-02", "delta: 0.8", "delta: 0.5")
 		l.join(fingerprint, "alice", "bob")
-		alice := l.start("alice", "2025-02").waits("charlie")
-		bob := l.start("bob", "2025-02").waits("charlie")
+		alice := l.start("alice", "2025-02").waitsFor("charlie")
+		bob := l.start("bob", "2025-02").waitsFor("charlie")
 		charlie := l.start("charlie", "2025-02").says("charlie must join edition 2")
 		alice.says("charlie must join edition 2")
 		if sessions := l.sessions(); len(sessions) != 1 {
@@ -135,8 +135,8 @@ func TestMonthlyMonths(t *testing.T) {
 		old := []string{l.read(pages[0]), l.read(pages[1])}
 		l.label(reportsOf(0, 0, "2025-02-03") + reportsOf(1, 8, "") + accountMark + "unknown,reported,\n")
 		c := l.start("alice", "2025-02", "--json-logs")
-		if o := c.ends(cli.StatusOK, "done"); o.Run != nil || strings.Contains(c.said, accountMark) {
-			t.Errorf("%+v: %s", o, c.said)
+		if o := c.ends(cli.StatusOK, "done"); o.Run != nil || strings.Contains(c.stderr, accountMark) {
+			t.Errorf("%+v: %s", o, c.stderr)
 		}
 		for i, page := range pages {
 			if l.read(page) == old[i] {
@@ -149,8 +149,8 @@ func TestMonthlyMonths(t *testing.T) {
 		good := l.read("alice/labels.csv")
 		l.label(accountOf("alice", 1) + ",\"reported\n")
 		c = l.start("alice", "2025-02", "--json-logs")
-		if o := c.ends(cli.StatusOK, "done"); o.Labels.Unreadable != 1 || strings.Contains(c.said, accountMark) {
-			t.Errorf("%+v: %s", o, c.said)
+		if o := c.ends(cli.StatusOK, "done"); o.Labels.Unreadable != 1 || strings.Contains(c.stderr, accountMark) {
+			t.Errorf("%+v: %s", o, c.stderr)
 		}
 		l.write("alice/labels.csv", good)
 	})
@@ -163,7 +163,7 @@ func TestMonthlyMonths(t *testing.T) {
 	step("a repeated month keeps the first run", func(t *testing.T, l *league) {
 		first, results := l.read("alice/data/2025-02/alice/accounts.csv"), l.read("alice/scores/run-2025-02/scores.csv")
 		l.join(l.invite("--repeat=2025-02"), founders()...)
-		o := l.together("2025-02", founders()...)
+		o := l.runTogether("2025-02", founders()...)
 		if o.Session != "run-2025-02-2" || o.Run == nil || l.read("alice/data/2025-02/alice/accounts.csv") == first {
 			t.Errorf("it has not run on new data: %+v", o)
 		}
@@ -172,7 +172,7 @@ func TestMonthlyMonths(t *testing.T) {
 		if l.read(kept+"/accounts.csv") != first || l.read("alice/scores/run-2025-02/scores.csv") != results {
 			t.Error("the first run's data or scores have changed")
 		}
-		l.answer("alice", "audit", "--as=alice", "--session=run-2025-02", "--data", l.path(kept))
+		l.mustRunAs("alice", "audit", "--as=alice", "--session=run-2025-02", "--data", l.path(kept))
 	})
 
 	step("a repeat that is withdrawn leaves the month done", func(t *testing.T, l *league) {
@@ -187,7 +187,7 @@ func TestMonthlyMonths(t *testing.T) {
 		if err := os.Remove(l.path("bob/scores/run-2025-01/report.html")); err != nil {
 			t.Fatal(err)
 		}
-		l.pasteRequest("bob", l.read("bob/"+l.together("2025-01", "bob").Report))
+		l.pasteRequest("bob", l.read("bob/"+l.runTogether("2025-01", "bob").Report))
 	})
 }
 
@@ -202,14 +202,14 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 
 	t.Run("a second call with the same metrics address", func(t *testing.T) {
 		l, flag := l.in(t), fmt.Sprint("--metrics=127.0.0.1:", clitest.FreePorts(t, 1))
-		l.start("alice", "2025-01", flag).waits("bob")
+		l.start("alice", "2025-01", flag).waitsFor("bob")
 		l.start("alice", "2025-01", flag).ends(cli.StatusOK, "running")
 		l.start("alice", "2025-01", "--accept").ends(cli.StatusFailed, "failed") // no acceptance is recorded
 	})
 
 	t.Run("the export changes", func(t *testing.T) {
 		l := l.in(t)
-		alice := l.start("alice", "2025-01").waits("bob")
+		alice := l.start("alice", "2025-01").waitsFor("bob")
 		l.export("2025-01", 27, "alice")
 		l.start("bob", "2025-01", "--dry-run").ends(cli.StatusOK, "ready")
 		l.start("charlie", "2025-01", "--dry-run").ends(cli.StatusOK, "ready")
@@ -223,9 +223,9 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 	// nobody joins.
 	t.Run("the session is renamed", func(t *testing.T) {
 		l := l.in(t)
-		alice := l.start("alice", "2025-02").waits("bob")
+		alice := l.start("alice", "2025-02").waitsFor("bob")
 		l.join(l.amend("2025-02", "run-MONTH", "run-MONTH-2"), "alice")
-		alice.waits("run-2025-02-2")
+		alice.waitsFor("run-2025-02-2")
 	})
 }
 
@@ -258,7 +258,7 @@ func TestMonthlyKilled(t *testing.T) {
 				break
 			}
 			if over {
-				t.Fatalf("there is no %s: %s", pattern, c.said)
+				t.Fatalf("there is no %s: %s", pattern, c.stderr)
 			}
 		}
 		_ = c.cmd.Process.Kill() // the process may already have exited
@@ -267,20 +267,20 @@ func TestMonthlyKilled(t *testing.T) {
 	killAt("alice/data/*/*")           // while preparing data
 	killAt("alice/data/2025-01/alice") // while preparing February or training
 	killAt("alice/data/2025-02/alice")
-	l.start("alice", "2025-02").waits("bob").kill()
+	l.start("alice", "2025-02").waitsFor("bob").kill()
 
 	bob, charlie := l.start("bob", "2025-02"), l.start("charlie", "2025-02")
 	for _, round := range []int{0, 2, 6} {
 		c, mark := l.start("alice", "2025-02", "--verbose"), fmt.Sprintf(`"round":%d,`, round)
 		for !strings.Contains(c.lines.Text(), mark) {
 			if !c.next() {
-				t.Fatalf("it has not come to round %d: %s", round, c.said)
+				t.Fatalf("it has not come to round %d: %s", round, c.stderr)
 			}
 		}
 		c.kill()
 	}
 	killAt("alice/scores/run-2025-02/scores.csv")
-	o := l.together("2025-02", "alice")
+	o := l.runTogether("2025-02", "alice")
 	bob.ends(cli.StatusOK, "done")
 	charlie.ends(cli.StatusOK, "done")
 

@@ -64,7 +64,7 @@ func (l *league) wantTrained(o *riskprop.MonthOutcome, want map[string]int) {
 }
 
 // These invocations exit before connecting to the server.
-func TestMonthlyBeforeTheServer(t *testing.T) {
+func TestMonthlyExitsBeforeConnecting(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t, "--from=2025-01")
 	l.join(l.amend("2025-11", "covers:", "deadline: 20d after MONTH\ncovers:"), "alice")
@@ -116,8 +116,8 @@ func TestMonthlyBeforeTheServer(t *testing.T) {
 		for flag, names := range map[string]bool{"--json-logs": false, "--dry-run": true} {
 			c := l.start("bob", "2025-01", flag)
 			c.ends(cli.StatusFailed, "failed")
-			if strings.Contains(c.said+c.stdout.String(), accountMark) != names {
-				t.Errorf("%s: %s%s", flag, c.said, &c.stdout)
+			if strings.Contains(c.stderr+c.stdout.String(), accountMark) != names {
+				t.Errorf("%s: %s%s", flag, c.stderr, &c.stdout)
 			}
 		}
 		if _, err := os.Stat(l.path("asked")); err == nil || len(l.files("bob/data")) > 0 {
@@ -231,8 +231,8 @@ func TestMonthlyAlarm(t *testing.T) {
 	for range 2 {
 		c := l.start("alice", "2025-02", "--json-logs")
 		o := c.ends(cli.StatusFailed, "alarm")
-		if len(o.Alarms) == 0 || o.Run != nil || strings.Contains(c.said, accountMark) {
-			t.Errorf("%+v: %s", o, c.said)
+		if len(o.Alarms) == 0 || o.Run != nil || strings.Contains(c.stderr, accountMark) {
+			t.Errorf("%+v: %s", o, c.stderr)
 		}
 	}
 	l.export("2025-02", 8, "alice")
@@ -248,7 +248,7 @@ func TestMonthlyAlarm(t *testing.T) {
 	}
 
 	l.start("alice", "2025-02", "--dry-run").ends(cli.StatusOK, "ready")
-	l.start("alice", "2025-02").waits("charlie").kill()
+	l.start("alice", "2025-02").waitsFor("charlie").kill()
 	if l.records() == records {
 		t.Error("alice has not said that she is ready")
 	}
@@ -256,7 +256,7 @@ func TestMonthlyAlarm(t *testing.T) {
 	if o := l.start("bob", "2025-02", "--dry-run").ends(cli.StatusOK, "ready"); o.Alarms != nil {
 		t.Errorf("the corrected export has alarms: %q", o.Alarms)
 	}
-	l.start("bob", "2025-02").waits("charlie").kill()
+	l.start("bob", "2025-02").waitsFor("charlie").kill()
 
 	// A bank that misses the deadline writes nothing to the log either.
 	records = l.records()

@@ -16,25 +16,25 @@ import (
 func TestReadersOfAMonthWithoutABank(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	l := foundLeague(t, append(founders(), "dora"),
-		sparingTemplate+"alert_share: 0.25\nmax_accounts: {alice: 20, bob: 30, charlie: 40, dora: 50}\n")
+	l := newLeagueWith(t, append(founders(), "dora"),
+		absenceTemplate+"alert_share: 0.25\nmax_accounts: {alice: 20, bob: 30, charlie: 40, dora: 50}\n")
 	stop := l.serve()
 	run := func(status int, party, line string) string {
 		t.Helper()
 		c := l.launch(party, strings.Fields(line)...)
 		err := c.wait()
-		if err := clitest.Exited(err, c.said, status); err != nil {
-			t.Fatalf("%s: %s: %v: %s%s", party, line, err, &c.stdout, c.said)
+		if err := clitest.Exited(err, c.stderr, status); err != nil {
+			t.Fatalf("%s: %s: %v: %s%s", party, line, err, &c.stdout, c.stderr)
 		}
 		return c.stdout.String()
 	}
-	followers := []*monthCall{
+	followers := []*invocation{
 		l.launch("bob", strings.Fields("audit -c config.yaml --month 2025-01 --follow --json")...).says("Waiting"),
 		l.launch("bob", strings.Fields("status --month 2025-01 --watch")...),
 	}
 	present := without(l.banks, "bob")
 	l.export("2025-01", 28, present...)
-	l.together("2025-01", present...)
+	l.runTogether("2025-01", present...)
 	for _, c := range followers {
 		clitest.Check(t, c.wait())
 	}

@@ -26,7 +26,7 @@ func TestRegisterAcrossLogs(t *testing.T) {
 	stop := l.serve()
 	for _, name := range []string{month(2), month(1)} {
 		l.export(name, 4, founders()...)
-		l.together(name, founders()...)
+		l.runTogether(name, founders()...)
 	}
 	l.invite(append(l.roster(l.banks...), "--from", month(0), "--accounts", l.path("nats"))...)
 	fingerprint := l.invite(append(l.roster("alice", "bob", "dora"), "--from", month(0))...)

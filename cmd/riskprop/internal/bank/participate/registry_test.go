@@ -17,7 +17,7 @@ import (
 )
 
 // The banks' alerting rules and dashboard refer only to metrics that exist.
-func TestSeriesOfBanks(t *testing.T) {
+func TestBankMonitoringUsesExistingMetrics(t *testing.T) {
 	m := newMetrics("s", "keygen", "alice")
 	m.addLog(nil)
 	folder := t.TempDir()

@@ -22,7 +22,7 @@ func (l *league) replaceBob(from string, lost ...string) (fingerprint string) {
 		clitest.Check(l.t, os.RemoveAll(l.path(file)))
 	}
 	clitest.MustRun(l.t, "init", "bob", "--dir", l.path("bob"))
-	return l.invite(append(l.publics(founders()...), "--from", from)...)
+	return l.invite(append(l.publicFiles(founders()...), "--from", from)...)
 }
 
 func warnsOf(t *testing.T, got clitest.Outcome, term string) bool {
@@ -36,8 +36,8 @@ func TestJoinRefusesForeignKeys(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)
 	clitest.MustRun(t, "init", "bob", "--dir", l.path("other"))
-	l.invite(append(l.publics("alice", "charlie"), l.path("other/bob.pub.yaml"), "--from=2025-11")...)
-	fingerprint := l.invite(append(l.publics(founders()...), "--from=2025-12")...)
+	l.invite(append(l.publicFiles("alice", "charlie"), l.path("other/bob.pub.yaml"), "--from=2025-11")...)
+	fingerprint := l.invite(append(l.publicFiles(founders()...), "--from=2025-12")...)
 	before := l.files(".")
 	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint)
 	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint, "--former", l.path("alice/alice.pub.yaml"))
@@ -53,7 +53,7 @@ func TestJoinRefusesForeignKeys(t *testing.T) {
 	l.write("bob/accepted-invitation.txt", l.read(sentInvitation))
 	l.serve()
 	type finding struct{ Check, Verdict string }
-	findings := decoded[struct{ Findings []finding }](t, l.ask("bob", "doctor", "--json").Stdout).Findings
+	findings := decoded[struct{ Findings []finding }](t, l.runAs("bob", "doctor", "--json").Stdout).Findings
 	if !slices.Contains(findings, finding{"own keys", "unknown"}) {
 		t.Errorf("doctor finds %+v", findings)
 	}
@@ -117,8 +117,8 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 		if call[1] == "doctor" {
 			threshold = "2025-03 on, any 2 "
 		}
-		text := l.ask(call[0], call[1:]...).Stdout
-		got := decoded[report](t, l.ask(call[0], append(call[1:], "--json")...).Stdout)
+		text := l.runAs(call[0], call[1:]...).Stdout
+		got := decoded[report](t, l.runAs(call[0], append(call[1:], "--json")...).Stdout)
 		if !reflect.DeepEqual(got, want) || !strings.Contains(text, want.Digest) ||
 			!strings.Contains(text, threshold) || strings.Count(text, "any 3 members") > 1 {
 			t.Errorf("%s: %+v\n%s", call[1], got, text)
@@ -134,7 +134,7 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 	l.write("plain/consortium.yaml", string(alice.Invitation.Consortium().Marshal()))
 	l.write("plain/config.yaml", "version: 1\nname: alice\nidentity: ../alice/identity.yaml\n"+
 		"consortium: consortium.yaml\nca: ../nats/ca.pem\nservers:\n  - "+alice.Servers[0]+"\n")
-	text = l.ask("plain", "doctor", "--session", l.path("changed.yaml@2025-03")).Stdout
+	text = l.runAs("plain", "doctor", "--session", l.path("changed.yaml@2025-03")).Stdout
 	if !strings.Contains(text, "any 2 of") {
 		t.Errorf("doctor with a session file: %s", text)
 	}
@@ -145,7 +145,7 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 		for _, file := range []string{config.AccountsFile, config.TransactionsFile} {
 			l.write(dir+file, fileText(t, "../../../testdata/releases/v0.3.0/invited/alice/data/2025-01/alice/"+file))
 		}
-		got := l.ask("alice", "check", "--json", "--session", l.path(sentInvitation)+"@"+month)
+		got := l.runAs("alice", "check", "--json", "--session", l.path(sentInvitation)+"@"+month)
 		return regexp.MustCompile(`"key_bytes":\d+`).FindString(got.Stdout)
 	}
 	ofFive := keyBytes("2025-01")

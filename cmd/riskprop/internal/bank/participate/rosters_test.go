@@ -24,7 +24,7 @@ func (l *league) connect(name string) (*client.Client, *jet.Log) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	log, done, err := c.Connect(l.t.Context(), jet.Config{RetryFor: patience})
+	log, done, err := c.Connect(l.t.Context(), jet.Config{RetryFor: waitTimeout})
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -89,8 +89,8 @@ func TestFormerRosters(t *testing.T) {
 	// The invitation for February arrives before January has run.
 	change("2025-02")
 	l.start("dora", "2025-01").ends(cli.StatusOK, "idle")
-	l.together("2025-01", members["2025-01"]...)
-	l.together("2025-02", members["2025-02"]...)
+	l.runTogether("2025-01", members["2025-01"]...)
+	l.runTogether("2025-02", members["2025-02"]...)
 	for _, file := range []string{"bob/identity.yaml", "bob/bob.pub.yaml"} {
 		if err := os.Remove(l.path(file)); err != nil {
 			t.Fatal(err)
@@ -98,7 +98,7 @@ func TestFormerRosters(t *testing.T) {
 	}
 	clitest.MustRun(t, "init", "bob", "--dir", l.path("bob"))
 	change("2025-03")
-	l.together("2025-03", members["2025-03"]...)
+	l.runTogether("2025-03", members["2025-03"]...)
 
 	readable := func(l *league, month string) {
 		t, id, want := l.t, "run-"+month, members[month]
@@ -106,15 +106,15 @@ func TestFormerRosters(t *testing.T) {
 		status := decoded[struct {
 			State   string
 			Members []string
-		}](t, l.answer("dora", "status", "--json", "--session", id))
+		}](t, l.mustRunAs("dora", "status", "--json", "--session", id))
 		if status.State != "ended" || !slices.Equal(status.Members, want) {
 			t.Errorf("the status of %s: %+v", id, status)
 		}
 		file := l.t.TempDir() + "/run.rplog"
-		l.answer("auditor", "audit", "export", "--session", id, "--file", file)
+		l.mustRunAs("auditor", "audit", "export", "--session", id, "--file", file)
 		for how, text := range map[string]string{
-			"log":  l.answer("auditor", "audit", "--json", "--session", id),
-			"bank": l.answer("alice", "audit", "--json", "--as=alice", "--session", id),
+			"log":  l.mustRunAs("auditor", "audit", "--json", "--session", id),
+			"bank": l.mustRunAs("alice", "audit", "--json", "--as=alice", "--session", id),
 			"file": clitest.MustRun(t, "audit", "--json", "--file", file, "--consortium", l.path("operator/invitation.txt")),
 		} {
 			r := decoded[struct {
@@ -147,7 +147,7 @@ func TestFormerRosters(t *testing.T) {
 		// Recognizing a finished month requires neither the member's old keys nor the log.
 		l.start("bob", "2025-02").ends(cli.StatusOK, "done")
 		for name, id := range map[string]string{"dora": "run-2025-01", "bob": "run-2025-02"} {
-			if got := l.ask(name, "audit", "--as", name, "--session", id); got.Status != cli.StatusFailed {
+			if got := l.runAs(name, "audit", "--as", name, "--session", id); got.Status != cli.StatusFailed {
 				t.Errorf("%s replays %s without its keys: %+v", name, id, got)
 			}
 		}
@@ -162,14 +162,14 @@ func TestFormerRosters(t *testing.T) {
 
 // A ready note is valid only if the member signed it and the terms match. Notes alone do not start
 // a session.
-func TestReadyNotesThatLie(t *testing.T) {
+func TestForgedAndMismatchedReadyNotes(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t, "--format=1")
 	l.serve()
 	const month, id = "2025-01", "run-2025-01"
 	l.export(month, 4, founders()...)
-	charlie := l.start("charlie", month).waits("bob")
+	charlie := l.start("charlie", month).waitsFor("bob")
 	bob, log := l.connect("bob")
 	say := func(signer *config.Identity, roster *schema.Roster, note schema.Note) {
 		t.Helper()
@@ -209,16 +209,16 @@ func TestReadyNotesThatLie(t *testing.T) {
 	}
 	say(forger, forged.Roster(), ready)
 	say(bob.Identity, bob.Consortium.Roster(), schema.Note{Topic: ready.Topic, Name: id + "-2", Digest: ready.Digest})
-	alice := l.start("alice", month).waits("bob")
-	l.stand(month, "silent", "bob")
+	alice := l.start("alice", month).waitsFor("bob")
+	l.awaitStanding(month, "silent", "bob")
 
 	digits := len(ready.Digest)
 	for _, digest := range []string{strings.Repeat("0", digits), ready.Digest[:digits-4], ready.Digest + "00", "0"} {
 		say(bob.Identity, bob.Consortium.Roster(), schema.Note{Topic: ready.Topic, Name: id, Digest: digest})
-		l.stand(month, "differs", "bob")
+		l.awaitStanding(month, "differs", "bob")
 	}
 	say(bob.Identity, bob.Consortium.Roster(), ready)
-	l.stand(month, "starting", "alice", "charlie")
+	l.awaitStanding(month, "starting", "alice", "charlie")
 	if sessions := l.sessions(); len(sessions) > 0 {
 		t.Fatalf("%+v has begun", sessions)
 	}

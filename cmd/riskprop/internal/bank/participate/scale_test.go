@@ -11,7 +11,7 @@ import (
 
 // Scores are scaled to mean_score whether a bank has a model (alice), too few reports (bob) or
 // learning disabled (charlie).
-func TestStoryOfScale(t *testing.T) {
+func TestMeanScoreScaling(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const (
@@ -19,7 +19,7 @@ func TestStoryOfScale(t *testing.T) {
 		unscaled = "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\nmethod: neighbourhood\n" +
 			"covers: MONTH\n"
 	)
-	l := foundLeague(t, founders(), unscaled)
+	l := newLeagueWith(t, founders(), unscaled)
 	accounts := func(bank string) string { return bank + "/data/" + month + "/" + bank + "/accounts.csv" }
 	l.edit("charlie/config.yaml", "learn: true", "learn: false")
 	l.edit("bob/config.yaml", "reports: hidden", "reports: visible\n  train_on: [misspelt]")
@@ -36,7 +36,7 @@ func TestStoryOfScale(t *testing.T) {
 	l.join(fingerprint, "alice", "bob")
 	l.serve()
 	calls := l.startAll(month, founders()...)
-	calls[0].waits("charlie")
+	calls[0].waitsFor("charlie")
 	calls[1].says("train_on")
 	hint := l.launch("charlie", "join", l.path("operator/invitation.txt"), "--fingerprint", fingerprint)
 	clitest.Check(t, hint.says("learn: true").wait())
@@ -60,7 +60,7 @@ func TestStoryOfScale(t *testing.T) {
 		clitest.Check(t, os.RemoveAll(l.path(bank+"/exports/"+month)))
 	}
 	l.join(l.invite("--repeat", month), founders()...)
-	l.together(month, founders()...)
+	l.runTogether(month, founders()...)
 	if l.read(accounts("charlie")) != before {
 		t.Error("charlie's scores have changed")
 	}

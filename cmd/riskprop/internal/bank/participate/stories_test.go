@@ -43,7 +43,7 @@ func (l *league) serveStock() (stop func()) {
 	if !<-ready {
 		l.t.Fatalf("the server has ended: %s", &log.Seen)
 	}
-	l.answer("operator", "log", "create")
+	l.mustRunAs("operator", "log", "create")
 	return stop
 }
 
@@ -57,7 +57,7 @@ func (l *league) step(name string, do func(*testing.T, *league)) {
 // await watches the named month, using alice's terms, until holds returns true.
 func (l *league) await(name string, holds func(*month.Fold, month.View) bool) month.View {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(l.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(l.t.Context(), waitTimeout)
 	defer cancel()
 	c, log := l.connect("alice")
 	terms, err := c.Config.Invitation.Terms(name)
@@ -76,12 +76,12 @@ func (l *league) await(name string, holds func(*month.Fold, month.View) bool) mo
 }
 
 // awaitStanding waits until exactly the listed banks have the given standing.
-func (l *league) stand(name string, standing month.Standing, banks ...string) month.View {
+func (l *league) awaitStanding(name string, standing month.Standing, banks ...string) month.View {
 	l.t.Helper()
 	return l.await(name, func(_ *month.Fold, v month.View) bool { return slices.Equal(v.Names(standing), banks) })
 }
 
-func (l *league) startAll(month string, banks ...string) (calls []*monthCall) {
+func (l *league) startAll(month string, banks ...string) (calls []*invocation) {
 	l.t.Helper()
 	for _, bank := range banks {
 		calls = append(calls, l.start(bank, month))
@@ -91,14 +91,14 @@ func (l *league) startAll(month string, banks ...string) (calls []*monthCall) {
 
 // stall kills one bank after the first round and returns the others' processes, blocked in key
 // generation. One bank is always down, so the session cannot advance too far before the kill.
-func (l *league) stall(name, killed string, others ...string) []*monthCall {
+func (l *league) stall(name, killed string, others ...string) []*invocation {
 	l.t.Helper()
 	written := func(bank string, heads int) {
 		l.await(name, func(f *month.Fold, v month.View) bool { return f.Seat(v.Session, bank).Heads == heads })
 	}
-	l.start(killed, name).waits(others[0]).kill()
+	l.start(killed, name).waitsFor(others[0]).kill()
 	calls := l.startAll(name, others...)
-	l.stand(name, month.Starting, others...)
+	l.awaitStanding(name, month.Starting, others...)
 	calls[0].kill()
 	victim := l.start(killed, name)
 	written(killed, 1)
@@ -111,11 +111,11 @@ func (l *league) stall(name, killed string, others ...string) []*monthCall {
 }
 
 // finish waits for the processes in calls and checks that each completed the given session.
-func (l *league) finish(session string, calls ...*monthCall) {
+func (l *league) finish(session string, calls ...*invocation) {
 	l.t.Helper()
 	for _, c := range calls {
 		if o := c.ends(cli.StatusOK, "done"); o.Session != session || o.Run == nil || o.Run.Verdict != "done" {
-			l.t.Fatalf("want %s: %s%s", session, &c.stdout, c.said)
+			l.t.Fatalf("want %s: %s%s", session, &c.stdout, c.stderr)
 		}
 	}
 }
@@ -148,9 +148,9 @@ func (l *league) wantSessions(pattern string, want ...string) {
 			continue
 		}
 		got = append(got, s.Session)
-		status := decoded[session.Status](l.t, l.ask("auditor", "status", "--json", "--session", s.Session).Stdout)
+		status := decoded[session.Status](l.t, l.runAs("auditor", "status", "--json", "--session", s.Session).Stdout)
 		if !s.Holds || status.Culprit != "" {
-			l.t.Errorf("the culprit is %q: %+v", status.Culprit, l.ask("auditor", "audit", "--session", s.Session))
+			l.t.Errorf("the culprit is %q: %+v", status.Culprit, l.runAs("auditor", "audit", "--session", s.Session))
 		}
 	}
 	if !slices.Equal(got, want) {

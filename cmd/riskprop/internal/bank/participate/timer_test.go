@@ -21,7 +21,7 @@ func monthsAgo(n int) string {
 }
 
 // An invocation without --month completes last month while an earlier month is still waiting.
-func TestStoryOfTheTimer(t *testing.T) {
+func TestTimerRunsOpenMonthsConcurrently(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t)
@@ -31,8 +31,8 @@ func TestStoryOfTheTimer(t *testing.T) {
 	l.export(earlier, 28, "alice", "bob")
 	l.export(last, 28, founders()...)
 	address := fmt.Sprint("127.0.0.1:", clitest.FreePorts(t, 1))
-	bob := l.launch("bob", "monthly", "--json").waits(earlier)
-	alice := l.launch("alice", "monthly", "--json", "--metrics", address).waits(earlier)
+	bob := l.launch("bob", "monthly", "--json").waitsFor(earlier)
+	alice := l.launch("alice", "monthly", "--json", "--metrics", address).waitsFor(earlier)
 	l.finish("run-"+last, l.launch("charlie", "monthly", "--json"))
 	alice.says(last + " is done")
 	bob.says(last + " is done")
@@ -51,13 +51,13 @@ func TestStoryOfTheTimer(t *testing.T) {
 	}
 
 	l.export(earlier, 28, "charlie")
-	earlierOf := func(c *monthCall) []riskprop.MonthOutcome {
+	earlierOf := func(c *invocation) []riskprop.MonthOutcome {
 		if o := c.ends(cli.StatusOK, "done"); o.Month != last {
 			t.Errorf("%+v", o)
 		}
 		return decoded[struct{ Earlier []riskprop.MonthOutcome }](t, c.stdout.String()).Earlier
 	}
-	for _, c := range []*monthCall{l.launch("charlie", "monthly", "--json"), alice, bob} {
+	for _, c := range []*invocation{l.launch("charlie", "monthly", "--json"), alice, bob} {
 		if got := earlierOf(c); len(got) != 1 || got[0].Month != earlier || got[0].State != "done" {
 			t.Errorf("%+v", got)
 		}

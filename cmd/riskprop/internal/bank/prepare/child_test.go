@@ -21,7 +21,7 @@ func payments(month string, amount int) (rows string) {
 	return rows
 }
 
-func TestChild(t *testing.T) {
+func TestPrepareInChildProcess(t *testing.T) {
 	long.NoRace(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {

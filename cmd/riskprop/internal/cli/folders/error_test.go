@@ -27,7 +27,7 @@ func TestLargestError(t *testing.T) {
 
 // With alert_share, if a different account's score is released, the error is the difference between
 // the two released scores.
-func TestLargestErrorOfAnotherAlert(t *testing.T) {
+func TestLargestErrorWithDifferentAlert(t *testing.T) {
 	in, err := New("example", "", exampledata.Folders(), config.Parameters{}.Rules())
 	if err != nil {
 		t.Fatal(err)

@@ -73,12 +73,12 @@ func TestInterruptAtThePrompt(t *testing.T) {
 	if got := stderr.String(); got != "New passphrase for it: \n" {
 		t.Errorf("%q", got)
 	}
-	finish(t, control)
+	finishAbandonedRead(t, control)
 }
 
 // finishAbandonedRead unblocks the cancelled prompt's read and waits for it to restore echo.
 // Otherwise it could later change another terminal that reuses the file descriptor.
-func finish(t *testing.T, control *os.File) {
+func finishAbandonedRead(t *testing.T, control *os.File) {
 	t.Helper()
 	terminal := int(os.Stdin.Fd())
 	state, err := unix.IoctlGetTermios(terminal, unix.TCGETS)
@@ -129,7 +129,7 @@ func TestKnownPassphrase(t *testing.T) {
 }
 
 // KnownPassphrase does not prompt if a passphrase file is configured.
-func TestKnownPassphraseOfAFile(t *testing.T) {
+func TestKnownPassphraseFromFile(t *testing.T) {
 	path := t.TempDir() + "/passphrase"
 	if err := os.WriteFile(path, []byte("open sesame\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ func TestStreams(t *testing.T) {
 }
 
 // On a terminal, the progress line is erased before anything else is written to either stream.
-func TestInPlace(t *testing.T) {
+func TestProgressLineIsErased(t *testing.T) {
 	stdout := new(bytes.Buffer)
 	u := New(stdout, io.Discard, nil)
 	u.isTerminal = true
@@ -62,14 +62,14 @@ func TestBar(t *testing.T) {
 }
 
 // failingWriter fails every write.
-type failing struct{}
+type failingWriter struct{}
 
-func (failing) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
+func (failingWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
 // A write error on stdout cancels the command; one on stderr is ignored.
 func TestStreamsThatFail(t *testing.T) {
 	var cause error
-	u := New(failing{}, new(failing), func(err error) { cause = err })
+	u := New(failingWriter{}, new(failingWriter), func(err error) { cause = err })
 	u.Warn("nobody reads this")
 	if cause != nil || u.Broken() {
 		t.Error(cause)

@@ -13,16 +13,16 @@ import (
 
 // obstructingContext creates a folder at the public file's path when Err is called. The init
 // command calls it between checking the file names and writing the files.
-type obstructing struct{ context.Context }
+type obstructingContext struct{ context.Context }
 
-func (obstructing) Err() error { return os.MkdirAll("new/alice.pub.yaml", 0o700) }
+func (obstructingContext) Err() error { return os.MkdirAll("new/alice.pub.yaml", 0o700) }
 
 // If init cannot write the public file, it must not leave an orphaned secret identity file.
 func TestBothFilesOrNone(t *testing.T) {
 	t.Chdir(t.TempDir())
 	u := ui.New(io.Discard, io.Discard, nil)
 	c := IdentityOptions{Name: "alice", Dir: "new", Role: "member"}
-	if err := c.Run(obstructing{t.Context()}, u); err == nil || !strings.Contains(err.Error(), "alice.pub.yaml") {
+	if err := c.Run(obstructingContext{t.Context()}, u); err == nil || !strings.Contains(err.Error(), "alice.pub.yaml") {
 		t.Errorf("%v", err)
 	}
 	if left, err := filepath.Glob("new/[a-z]*"); err != nil || len(left) != 1 { // only the obstructing folder remains

@@ -71,7 +71,7 @@ func TestStatusOverAServer(t *testing.T) {
 }
 
 // status rejects invalid flags and configuration files before reading the log.
-func TestStatusRefuses(t *testing.T) {
+func TestStatusRejectsInvalidInput(t *testing.T) {
 	clitest.ChdirTemp(t)
 	if err := os.WriteFile("alice.yaml", []byte("version: 1\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -27,19 +27,19 @@ var epoch = testbed.Epoch()
 // sessions is a fixture that runs sessions in lockstep and captures their status output.
 type sessions struct {
 	*testbed.Sessions
-	passed time.Duration // simulated time since the last log record
-	hook   mem.Hook
-	ticks  chan time.Time
-	outage func() (jet.Outage, bool)
+	elapsed time.Duration // simulated time since the last log record
+	hook    mem.Hook
+	ticks   chan time.Time
+	outage  func() (jet.Outage, bool)
 }
 
 func newSessions(t *testing.T) *sessions {
 	t.Helper()
-	return &sessions{Sessions: testbed.NewSessions(t), passed: 10 * time.Second}
+	return &sessions{Sessions: testbed.NewSessions(t), elapsed: 10 * time.Second}
 }
 
 // afterKeygen returns a fixture that has completed key generation.
-func newKey(t *testing.T) *sessions {
+func afterKeygen(t *testing.T) *sessions {
 	t.Helper()
 	s := newSessions(t)
 	s.BeginKeys()
@@ -49,7 +49,7 @@ func newKey(t *testing.T) *sessions {
 
 // run returns a status invocation that reads from store and uses a fixed clock.
 func (s *sessions) run(store *mem.Store, u *ui.UI, options Options) *run {
-	now := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.passed)
+	now := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.elapsed)
 	return &run{Options: options, log: testbed.Timed(store.Open(s.hook)), partTimeout: time.Millisecond,
 		client: &client.Client{Config: new(config.Party), Consortium: s.Consortium},
 		screen: watch.Screen{UI: u, All: options.All, Now: func() time.Time { return now }}}

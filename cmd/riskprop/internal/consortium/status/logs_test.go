@@ -109,7 +109,7 @@ func (f fourLogs) expect(id, want string) {
 }
 
 // If a session appears on several logs, status selects the same log as audit.
-func TestLogOfASession(t *testing.T) {
+func TestSessionLogSelection(t *testing.T) {
 	f := newFourLogs(t)
 	for _, c := range []struct {
 		id      string

@@ -50,7 +50,7 @@ func awaited(v month.View) (names string) {
 	return names
 }
 
-func TestEveryRoleSeesWhoHoldsUp(t *testing.T) {
+func TestEveryRoleSeesAwaitedBanks(t *testing.T) {
 	c, s, v := invited(t, "deadline: 90d after MONTH\n")
 	terms := s.Terms(v, "last")
 	s.Announce(terms, schema.MonthReady, "alice", "bob")
@@ -147,7 +147,7 @@ func TestAttemptsOfAMonth(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var withdrawn bool
-	screen := writer(func(text string) {
+	screen := writerFunc(func(text string) {
 		if !withdrawn {
 			withdrawn = true
 			s.Withdraw(terms, second, "bob")
@@ -198,9 +198,9 @@ func TestAttemptsOfAMonth(t *testing.T) {
 	}
 }
 
-type writer func(string)
+type writerFunc func(string)
 
-func (w writer) Write(text []byte) (int, error) {
+func (w writerFunc) Write(text []byte) (int, error) {
 	w(string(text))
 	return len(text), nil
 }

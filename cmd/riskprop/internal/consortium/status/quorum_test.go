@@ -16,7 +16,7 @@ import (
 // complete with one member missing.
 func beforeOpen(t *testing.T) *sessions {
 	t.Helper()
-	s := newKey(t)
+	s := afterKeygen(t)
 	s.BeginRun()
 	s.Play(testbed.Everybody(6))
 	return s
@@ -80,7 +80,7 @@ func TestPages(t *testing.T) {
 func TestDeadlineWithQuorum(t *testing.T) {
 	s := beforeOpen(t)
 	s.Play(map[string]int{"charlie": 6})
-	s.passed = 48 * time.Hour
+	s.elapsed = 48 * time.Hour
 	text := s.show(s.Run(), Options{})
 	if !strings.Contains(text, "will vote to continue at once") || strings.Contains(text, "will abort the session") {
 		t.Error(text)

@@ -89,7 +89,7 @@ func (s *sessions) command(d *datadriven.TestData) string {
 		if _, err := fmt.Sscan(first, &seconds); err != nil {
 			s.T.Fatal(err)
 		}
-		s.passed = time.Duration(seconds) * time.Second
+		s.elapsed = time.Duration(seconds) * time.Second
 	case "status":
 		session := s.Keys()
 		if first == schema.Propagate {
@@ -105,7 +105,7 @@ func (s *sessions) command(d *datadriven.TestData) string {
 // TestJSON checks the JSON field names, and that the rounds' byte counts add up to the session's
 // size on the log.
 func TestJSON(t *testing.T) {
-	s := newKey(t)
+	s := afterKeygen(t)
 	s.BeginRun()
 	s.Play(map[string]int{"bob": 3})
 	text := s.show(s.Run(), Options{Format: ui.Format{JSON: true}})
@@ -146,7 +146,7 @@ func TestJSON(t *testing.T) {
 }
 
 // status ignores unsigned records and heads far ahead of the current round.
-func TestNoise(t *testing.T) {
+func TestStrayRecordsAreIgnored(t *testing.T) {
 	s := newSessions(t)
 	s.BeginKeys()
 	s.Play(testbed.Everybody(2))
@@ -160,7 +160,7 @@ func TestNoise(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.passed = 8 * time.Second
+	s.elapsed = 8 * time.Second
 	if got := s.show(s.Keys(), Options{}); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
@@ -183,7 +183,7 @@ func TestMissingPart(t *testing.T) {
 // TestBrokenLog checks that a log read error is returned instead of being treated as the end of the
 // session.
 func TestBrokenLog(t *testing.T) {
-	s := newKey(t)
+	s := afterKeygen(t)
 	s.BeginRun()
 	s.Play(nil)
 	for _, op := range []mem.Op{mem.Get, mem.Deliver} {
@@ -207,7 +207,7 @@ func TestBrokenLog(t *testing.T) {
 // TestWithoutKey checks the error for a propagation in which a member has sent messages although
 // the log holds no key for it.
 func TestWithoutKey(t *testing.T) {
-	s := newKey(t)
+	s := afterKeygen(t)
 	s.BeginRun()
 	s.Play(testbed.Everybody(1))
 	keygen := func(subject string) bool { return strings.Contains(subject, ".keygen.") }
@@ -225,7 +225,7 @@ func TestWithoutKey(t *testing.T) {
 
 // TestInterrupt checks that the cause of an interrupt is returned.
 func TestInterrupt(t *testing.T) {
-	s := newKey(t)
+	s := afterKeygen(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := s.tryShow(ctx, s.Keys(), Options{}); !errors.Is(err, context.Canceled) {

@@ -20,7 +20,7 @@ import (
 // watch runs status --watch on a copy of the log and returns the output. After the first table is
 // printed, it calls afterTable, which can call add to append the members' new records to the copy.
 func (s *sessions) watch(
-	ctx context.Context, session *config.Session, terminal bool, then func(add func()),
+	ctx context.Context, session *config.Session, terminal bool, afterTable func(add func()),
 ) (string, error) {
 	s.T.Helper()
 	store := s.Store()
@@ -33,7 +33,7 @@ func (s *sessions) watch(
 		}
 		stored = len(s.Log.Order)
 	}
-	stdout := &testbed.Trigger{Text: "Waiting for", Do: func() error { then(add); return nil }}
+	stdout := &testbed.Trigger{Text: "Waiting for", Do: func() error { afterTable(add); return nil }}
 	u := ui.New(stdout, new(bytes.Buffer), nil)
 	u.SetLive(terminal)
 	r := s.run(store, u, Options{Watch: true})
@@ -107,7 +107,7 @@ func TestWatchOnTerminal(t *testing.T) {
 	s.Play(testbed.Everybody(2))
 	s.ticks = make(chan time.Time)
 	var calls atomic.Int32
-	since := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.passed - time.Minute)
+	since := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.elapsed - time.Minute)
 	s.outage = func() (jet.Outage, bool) { // report an outage on the first draw only
 		return jet.Outage{Err: testbed.ErrBroken, Since: since}, calls.Add(1) == 1
 	}

@@ -50,7 +50,7 @@ func TestBankColumnsAreMissing(t *testing.T) {
 	prepare(t, "version: 1\n"+withBanks, "f,t,x\n1,2,3\n").wantProblem(t, "source_bank")
 }
 
-func TestCustomerListTellsOwnIBANs(t *testing.T) {
+func TestCustomerListIdentifiesOwnIBANs(t *testing.T) {
 	const mapping = "version: 1\ntransactions: {source: f, destination: t, amount: x}\naccounts: {id: id, score: score}\n"
 	prepare(t, mapping, "f,t,x\n"+deB+","+deA+",1\n", "id,score\n"+deA+",0.5\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+deB+",DE 20000002,"+deA+",a,1,0,\n")

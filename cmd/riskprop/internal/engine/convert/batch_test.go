@@ -47,12 +47,12 @@ func unusualTable(seed uint64, flaws ...string) string {
 
 // withoutIrregularLines removes blank lines, comments and field values that only the main parser
 // can handle, so that one batch is parsed while the previous one is booked.
-func withoutGaps(table string) string {
+func withoutIrregularLines(table string) string {
 	gaps := strings.NewReplacer("\n\n", "\n", "\n# comment", "", "two\nlines", "", `5" disk`, "", "\xe9", "")
 	return gaps.Replace(table)
 }
 
-func TestForksChangeNothing(t *testing.T) {
+func TestConcurrentParsingMatchesSerial(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
 	const (
 		common = "version: 1 / banks: {AAAANL2A: a, BBBBNL2A: b} / rates: {EUR: 1, USD: 0.9} / " +
@@ -83,7 +83,7 @@ func TestForksChangeNothing(t *testing.T) {
 			}
 			write(t, "owner=7/1.csv", unusualTable(1, c.flaws...))
 			write(t, "owner=7/2.csv", unusualTable(2, c.flaws...))
-			write(t, "owner=7/3.csv", withoutGaps(unusualTable(3)))
+			write(t, "owner=7/3.csv", withoutIrregularLines(unusualTable(3)))
 			run := func(serial bool) string {
 				defer os.RemoveAll("out")
 				o := runWith(t, Options{

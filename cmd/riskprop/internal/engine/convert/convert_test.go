@@ -40,11 +40,11 @@ type outcome struct {
 }
 
 // prepare converts tables using mapping, as bank a, in a new working directory.
-func prepare(t *testing.T, description string, tables ...string) outcome {
+func prepare(t *testing.T, mapping string, tables ...string) outcome {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	options := Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3}
-	write(t, "map.yaml", description)
+	write(t, "map.yaml", mapping)
 	for i, text := range tables {
 		name := fmt.Sprintf("t%d.csv", i+1)
 		write(t, name, text)
@@ -238,7 +238,7 @@ cash: {in: [deposit]}
 }
 
 // An account scores 0 unless its cash ratio exceeds the median for its line of business.
-func TestBusiness(t *testing.T) {
+func TestScoreRelativeToLineOfBusiness(t *testing.T) {
 	const text = `version: 1
 transactions: {source: from, destination: to, amount: amount}
 accounts: {id: id, own_funds: cash, business: trade}
@@ -278,7 +278,7 @@ accounts: {id: id, score: score}
 
 // TestInvalidTableErrors checks the error message, including any location and remedy, for tables
 // with a single problem.
-func TestOneProblem(t *testing.T) {
+func TestInvalidTableErrors(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	for table, want := range map[string]string{
 		"":                                      "t1.csv: the file is empty: expected a header line",
@@ -362,7 +362,7 @@ func TestManyProblems(t *testing.T) {
 }
 
 // Duplicate rows cause a warning but are still included in the sums.
-func TestTwice(t *testing.T) {
+func TestDuplicateRowsAreKept(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	o := prepare(t, plainMap, header+row+row+row)
 	o.wantSuccess(t)
@@ -373,7 +373,7 @@ func TestTwice(t *testing.T) {
 }
 
 // Compression is detected from a file's content, not its name.
-func TestPacked(t *testing.T) {
+func TestCompressedInput(t *testing.T) {
 	const text = "\ufeff" + header + "1,a,2,b,3,2026-10-01\r\n"
 	var zipped, fast bytes.Buffer
 	z := gzip.NewWriter(&zipped)
@@ -428,7 +428,7 @@ func TestBankNames(t *testing.T) {
 }
 
 // An accounts table without a bank column requires --bank.
-func TestWhoseAccounts(t *testing.T) {
+func TestAccountsTableRequiresBank(t *testing.T) {
 	options := Options{From: "reference", Out: "out", Banks: 3, Files: []string{"testdata/nodes_local0.csv", "testdata/transactions_local0_period0.csv"}}
 	runWith(t, options).wantProblem(t, "testdata/nodes_local0.csv: cannot tell which bank these accounts belong to: "+
 		"run prepare separately for each bank, with --bank; nothing was written")
@@ -493,7 +493,7 @@ func TestPresets(t *testing.T) {
 }
 
 // The example in docs/data.md must work, and that page must list every preset.
-func TestPage(t *testing.T) {
+func TestDataDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../../../../docs/data.md")
 	if err != nil {
 		t.Fatal(err)
@@ -520,7 +520,7 @@ func TestPage(t *testing.T) {
 	wantFile(t, "alice/accounts.csv", "id,risk_score\nNL01,0.555556\nNL02,0.000000\nNL03,0.000000\n")
 }
 
-func TestStopped(t *testing.T) {
+func TestInterruptWritesNothing(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	u := ui.New(io.Discard, io.Discard, nil)
@@ -543,7 +543,7 @@ score: {constant: 0.0000000000001}
 }
 
 // Output files and folders are accessible only to their owner.
-func TestModes(t *testing.T) {
+func TestOutputPermissions(t *testing.T) {
 	prepare(t, plainMap, header+"1,a,2,b,3,2026-10-01\n").wantSuccess(t)
 	for _, name := range []string{"out", "out/a", "out/a/accounts.csv", "out/a/transactions.csv"} {
 		if info, err := os.Stat(name); err != nil || info.Mode().Perm()&0o077 != 0 {
@@ -554,7 +554,7 @@ func TestModes(t *testing.T) {
 
 // A transactions table with a missing column must not be mistaken for an accounts table just
 // because it has the account id column.
-func TestPaymentsAreNoAccounts(t *testing.T) {
+func TestPaymentsAreNotMistakenForAccounts(t *testing.T) {
 	const text = `version: 1
 transactions: {source: account, destination: to, amount: amount}
 accounts: {id: account}

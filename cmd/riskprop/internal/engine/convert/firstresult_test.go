@@ -114,7 +114,7 @@ func TestDraftReadsNumericDates(t *testing.T) {
 	}
 }
 
-func TestNumbersThatAreNoDates(t *testing.T) {
+func TestInvalidNumericDates(t *testing.T) {
 	for layout, values := range map[string][]string{
 		"unix":   {"202611021030", "20261102103000", "1.79E+12", "46328", "9999999999999"},
 		"serial": {"20261102", "0", "-46328", "4.6E+4", "NaN", "46.328", "02/11/2026"},
@@ -149,7 +149,7 @@ func TestOneAccountPerRow(t *testing.T) {
 		lines("account,counterparty,amount / 1,2,5")).wantProblem(t, "transactions.counterparty")
 }
 
-func TestGroupedIDs(t *testing.T) {
+func TestIDsWithThousandsSeparators(t *testing.T) {
 	for _, c := range []struct {
 		payer, payee string
 		warned       bool

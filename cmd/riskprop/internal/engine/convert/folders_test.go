@@ -129,7 +129,7 @@ func TestDelimiterOfPartsWithoutAHeader(t *testing.T) {
 }
 
 // A valid compressed file is never empty, so a zero-byte one indicates a failed copy.
-func TestCompressedPartOfNoBytes(t *testing.T) {
+func TestEmptyCompressedPart(t *testing.T) {
 	prepareFolder(t, "source: f, destination: t, amount: x, time: d", map[string]string{
 		"part-00000.csv": "f,t,x,d\n1,2,3,2026-10-01\n", "part-00001.csv.gz": "",
 	}).wantProblem(t, "part-00001.csv.gz")

@@ -2,7 +2,7 @@ package convert
 
 import "testing"
 
-func TestMemoryFollowsBookings(t *testing.T) {
+func TestMemoryScalesWithDistinctBookings(t *testing.T) {
 	const bookings, rows = 5000, 40
 	var payments []payment
 	for i := range uint32(bookings * rows) {

@@ -31,7 +31,7 @@ func TestWarningsAcrossFiles(t *testing.T) {
 	}
 }
 
-func TestDraftNamesWhatVersionsDifferIn(t *testing.T) {
+func TestDraftNamesColumnThatDistinguishesVersions(t *testing.T) {
 	const row = " / T1,2026-11-04,71,72,100,"
 	for values, named := range map[[2]string]bool{
 		{"I", "D"}: true, {"0", "1"}: true, {"", "X"}: true, {"I", "I"}: false, {"2026-11-05", "2026-11-06"}: false,

@@ -80,7 +80,7 @@ func TestSkipMissesAStatus(t *testing.T) {
 		[]example{{name: "code", rows: "1,2,1,rejected / 1,2,2,RJCT", want: "1,a,2,a,2,0,", warning: "t1.csv:3"}})
 }
 
-func TestTellingKinds(t *testing.T) {
+func TestKindsWithSpecialMeaning(t *testing.T) {
 	const mapping = "transactions: {source: f, destination: t, amount: x, kind: k} / cash: {in: [cash]} / reversals: {k: r}"
 	runExamples(t, mapping, "f,t,x,k", []example{
 		{name: "rejected", rows: "1,2,1,rejected", want: "1,a,2,a,1,0,rejected", warning: "t1.csv:2"},

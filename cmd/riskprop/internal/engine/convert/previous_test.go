@@ -22,7 +22,7 @@ type entry struct {
 }
 
 // syntheticMonth returns random payments for 1,000 customers of bank a in the given month of 2026.
-func madeUpMonth(month time.Month) []entry {
+func syntheticMonth(month time.Month) []entry {
 	r := rand.New(rand.NewPCG(uint64(month), 0))
 	days := time.Date(2026, month+1, 0, 0, 0, 0, 0, time.UTC).Day()
 	entries := make([]entry, 100*days)
@@ -82,14 +82,14 @@ func alarmsOf(t *testing.T, month time.Month, entries []entry, out, previous str
 
 // TestFaultyExportsRaiseAlarms corrupts the March export in ways that parsing cannot detect, and
 // checks that comparing it with February raises alarms.
-func TestFaultsShowAgainstLastMonth(t *testing.T) {
+func TestFaultyExportsRaiseAlarms(t *testing.T) {
 	long.Test(t)
 	t.Chdir(t.TempDir())
-	prepareMonth(t, time.February, madeUpMonth(time.February), "february", "").wantSuccess(t)
+	prepareMonth(t, time.February, syntheticMonth(time.February), "february", "").wantSuccess(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	for i, c := range []struct {
 		name, figures, cause string
-		spoil                func(*entry) (keep bool)
+		corrupt              func(*entry) (keep bool)
 	}{
 		{"clean", "", "", func(*entry) bool { return true }},
 		{"two holidays", "", "", func(e *entry) bool { return e.date.Day() != 25 && e.date.Day() != 26 }},
@@ -130,8 +130,8 @@ func TestFaultsShowAgainstLastMonth(t *testing.T) {
 		}},
 	} {
 		var entries []entry
-		for _, e := range madeUpMonth(time.March) {
-			if c.spoil(&e) {
+		for _, e := range syntheticMonth(time.March) {
+			if c.corrupt(&e) {
 				entries = append(entries, e)
 			}
 		}
@@ -140,7 +140,7 @@ func TestFaultsShowAgainstLastMonth(t *testing.T) {
 			t.Errorf("%s: alarms %q, want %q: %s", c.name, figures, c.figures, messages)
 		}
 	}
-	figures, _ := alarmsOf(t, time.February, madeUpMonth(time.February), "again", "february/a")
+	figures, _ := alarmsOf(t, time.February, syntheticMonth(time.February), "again", "february/a")
 	if figures != "unchanged" {
 		t.Errorf("the same month again: alarms %q", figures)
 	}
@@ -158,7 +158,7 @@ func TestCleanMonths(t *testing.T) {
 		t.Chdir(t.TempDir())
 		previous := ""
 		for month := time.January; month <= time.June; month++ {
-			figures, messages := alarmsOf(t, month, thin(madeUpMonth(month)), month.String(), previous)
+			figures, messages := alarmsOf(t, month, thin(syntheticMonth(month)), month.String(), previous)
 			if figures != "" {
 				t.Errorf("%s, %s: %s", name, month, messages)
 			}
@@ -167,9 +167,9 @@ func TestCleanMonths(t *testing.T) {
 	}
 }
 
-func TestPreviousThatCannotBeRead(t *testing.T) {
+func TestUnreadablePreviousMonth(t *testing.T) {
 	t.Chdir(t.TempDir())
-	entries := madeUpMonth(time.May)[:10]
+	entries := syntheticMonth(time.May)[:10]
 	prepareMonth(t, time.May, entries, "out", "nowhere").wantProblem(t, "nowhere/a/totals.json")
 	prepareMonth(t, time.May, entries, "may", "").wantSuccess(t)
 	good, err := os.ReadFile("may/a/totals.json")

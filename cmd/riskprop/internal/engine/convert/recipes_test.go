@@ -18,7 +18,7 @@ import (
 
 // exportGenerator builds a random export and records the true amount paid by each payer to each
 // payee.
-type books struct {
+type exportGenerator struct {
 	*rand.Rand
 	day  int
 	rows []string
@@ -26,30 +26,32 @@ type books struct {
 }
 
 // add appends a row with the columns booked, id, amount and kind, followed by rest.
-func (b *books) add(id int, amount float64, kind string, rest ...string) {
+func (b *exportGenerator) add(id int, amount float64, kind string, rest ...string) {
 	row := fmt.Sprintf("2026-10-%02d,T%05d,%.2f,%s,%s\n", b.day, id, amount, kind, strings.Join(rest, ","))
 	b.rows = append(b.rows, row)
 }
 
-func (b *books) moved(payer, payee string, amount float64) { b.want[[2]string{payer, payee}] += amount }
+func (b *exportGenerator) expectPayment(payer, payee string, amount float64) {
+	b.want[[2]string{payer, payee}] += amount
+}
 
 // iban returns one of five IBANs at bank, chosen at random. Each group has its own five.
-func (b *books) iban(bank string, group int) string {
+func (b *exportGenerator) iban(bank string, group int) string {
 	return fmt.Sprintf("NL01%s%09d%d", bank, b.IntN(5), group)
 }
 
-func (b *books) underTwoCodes(id int, amount float64) {
+func (b *exportGenerator) underTwoCodes(id int, amount float64) {
 	number := fmt.Sprintf("%08d", b.IntN(5))
 	b.add(3*id, amount, "cash", "", "", number, "30-12-34")
-	b.moved("", "301234-"+number, amount)
+	b.expectPayment("", "301234-"+number, amount)
 	iban := b.iban("BOBB", 1)
 	b.add(3*id+2, amount, "sct", iban, "BOBBNL2A", number, "30-12-34")
-	b.moved(iban, "301234-"+number, amount)
+	b.expectPayment(iban, "301234-"+number, amount)
 	b.add(3*id+1, amount, "fps", number, "30-12-34", number, "30-56-78")
-	b.moved("301234-"+number, "305678-"+number, amount)
+	b.expectPayment("301234-"+number, "305678-"+number, amount)
 }
 
-func (b *books) asLegs(id int, amount float64) {
+func (b *exportGenerator) asLegs(id int, amount float64) {
 	x, y := b.iban("ALIC", 1), b.iban("ALIC", 2)
 	reference := fmt.Sprintf("T%05d", id%30) // references repeat daily and collide with row ids
 	leg := func(account string, amount float64, counterparty string) {
@@ -59,20 +61,20 @@ func (b *books) asLegs(id int, amount float64) {
 	case 0: // cash with a fee, and unrelated rows without a reference
 		b.add(len(b.rows), amount, "cash", x, "", reference)
 		b.add(len(b.rows), -5, "account fee", x, "", reference)
-		b.moved("", x, amount)
+		b.expectPayment("", x, amount)
 		for _, none := range []string{"", "NONREF"} {
 			b.add(len(b.rows), -3, "card", x, "", none)
 			b.add(len(b.rows), 3, "interest", y, "", none)
-			b.moved("(no payer)", y, 3)
+			b.expectPayment("(no payer)", y, 3)
 		}
 	case 1: // a batch with a fee, to a customer and to two accounts at another bank
 		leg(x, -amount-2, "")
 		leg(y, amount, "")
-		b.moved(x, y, amount)
+		b.expectPayment(x, y, amount)
 		for group := range 2 {
 			other := b.iban("BOBB", group)
 			leg(x, -amount, other)
-			b.moved(x, other, amount)
+			b.expectPayment(x, other, amount)
 		}
 	case 2: // a transfer and its reversal
 		for _, signed := range []float64{amount, -amount} {
@@ -84,28 +86,28 @@ func (b *books) asLegs(id int, amount float64) {
 		leg(x, -amount, "")
 		leg(z, -7, "")
 		leg(y, amount+7, "")
-		b.moved(x, y, amount)
-		b.moved(z, y, 7)
+		b.expectPayment(x, y, amount)
+		b.expectPayment(z, y, 7)
 	case 4:
 		other := b.iban("BOBB", 1)
 		leg(x, amount, other)
-		b.moved(other, x, amount)
+		b.expectPayment(other, x, amount)
 	default:
 		leg(x, -amount, "")
 		leg(y, amount, "")
-		b.moved(x, y, amount)
+		b.expectPayment(x, y, amount)
 	}
 }
 
-func (b *books) inTwoColumns(id int, amount float64) {
+func (b *exportGenerator) inTwoColumns(id int, amount float64) {
 	own, other := b.iban("ALIC", 1), fmt.Sprintf("%07d", 1+b.IntN(5))
 	b.add(2*id, amount, "sct", own, "", "ALICNL2A", "", other, "BOBBNL2A")
-	b.moved(own, other, amount)
+	b.expectPayment(own, other, amount)
 	b.add(2*id+1, amount+1, "sct", "NOTPROVIDED", other, "BOBBNL2A", own, "", "ALICNL2A")
-	b.moved(other, own, amount+1)
+	b.expectPayment(other, own, amount+1)
 }
 
-func (b *books) asChanges(id int, amount float64) {
+func (b *exportGenerator) asChanges(id int, amount float64) {
 	x, y := b.iban("ALIC", 1), b.iban("BOBB", 1)
 	if id%3 == 0 { // rows from the initial load have no op or version
 		b.add(id, amount, "sct", x, "", y, "", "", "")
@@ -124,7 +126,7 @@ func (b *books) asChanges(id int, amount float64) {
 		b.add(id, 0, "", "", "", "", "", "d", "10")
 		return
 	}
-	b.moved(x, y, amount)
+	b.expectPayment(x, y, amount)
 }
 
 // blockUnder returns the first code block in the given language from the section of page named by
@@ -178,17 +180,17 @@ func TestRecipes(t *testing.T) {
 	const section = "exporting-from-a-warehouse"
 	for shape, c := range map[sniff.Shape]struct {
 		header   string
-		generate func(b *books, id int, amount float64)
+		generate func(b *exportGenerator, id int, amount float64)
 	}{
-		sniff.TwoCodes: {"payer,payer_bank,payee,payee_bank", (*books).underTwoCodes},
-		sniff.TwoLegs:  {"account,counterparty,reference", (*books).asLegs},
+		sniff.TwoCodes: {"payer,payer_bank,payee,payee_bank", (*exportGenerator).underTwoCodes},
+		sniff.TwoLegs:  {"account,counterparty,reference", (*exportGenerator).asLegs},
 		sniff.TwoColumns: {"payer_iban,payer_other,payer_bank,payee_iban,payee_other,payee_bank",
-			(*books).inTwoColumns},
-		sniff.ChangeFeed: {"payer,payer_bank,payee,payee_bank,op,version", (*books).asChanges},
+			(*exportGenerator).inTwoColumns},
+		sniff.ChangeFeed: {"payer,payer_bank,payee,payee_bank,op,version", (*exportGenerator).asChanges},
 	} {
 		t.Run(string(shape), func(t *testing.T) {
 			t.Chdir(t.TempDir())
-			b := &books{Rand: rand.New(rand.NewPCG(1, 1)), want: make(map[[2]string]float64)}
+			b := &exportGenerator{Rand: rand.New(rand.NewPCG(1, 1)), want: make(map[[2]string]float64)}
 			for id := range 300 {
 				b.day = 1 + id/30
 				c.generate(b, id, float64(1+b.IntN(1e8))/4) // multiples of 0.25 sum without rounding error

@@ -49,14 +49,14 @@ func (o outcome) wantShape(t *testing.T, shape sniff.Shape, place string) {
 
 // shapeCase is a test case for shape detection. Its line field is the line that the warning must
 // cite, or 0 for no warning.
-type shaped struct {
+type shapeCase struct {
 	name, mapping, table string
 	line                 int
 	refused              bool
 	draftDiffers         bool // --suggest, which does not see the mapping, gives the opposite result
 }
 
-func runShapes(t *testing.T, shape sniff.Shape, cases []shaped) {
+func runShapes(t *testing.T, shape sniff.Shape, cases []shapeCase) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			table := strings.NewReplacer("@A", nlA, "@B", nlB).Replace(lines(c.table))
@@ -97,7 +97,7 @@ func TestOneNumberUnderTwoCodes(t *testing.T) {
 		return table
 	}
 	const m = codesMap
-	runShapes(t, sniff.TwoCodes, []shaped{
+	runShapes(t, sniff.TwoCodes, []shapeCase{
 		{name: "own", mapping: m, table: under("1", "30-11", "30-22"), line: 4},
 		{name: "another member", mapping: m, table: under("1", "40-11", "40-22"), line: 4},
 		{name: "in one row", mapping: m, table: under("9", "30-22"), line: 3},
@@ -132,7 +132,7 @@ func TestOppositeLegs(t *testing.T) {
 	const byID, byName = legsMap + ", id: reference}", legsMap + "}"
 	const h = legsHeader
 	const allCash = "transactions: {account: account, amount: amount} / cash: all"
-	runShapes(t, sniff.TwoLegs, []shaped{
+	runShapes(t, sniff.TwoLegs, []shapeCase{
 		{name: "by id", mapping: byID, table: h + "1,,-5,R1 / 2,,5,R1", line: 3},
 		{name: "unmapped", mapping: byName, table: h + "2,,5.00,R1 / 1,,-5,R1", line: 3},
 		{name: "with a fee", mapping: byID, table: h + "1,,-6,R1 / 2,,5,R1 / 3,,1,R1", line: 3, refused: true,
@@ -171,7 +171,7 @@ func TestAccountsInTwoColumns(t *testing.T) {
 		return "payer iban,payee iban,amount,kind," + column + " / @B,@A,5,sct," + usual + " / ,@A,5," + exception
 	}
 	const m = partiesMap + ", kind: kind} / cash: {in: [cash]}"
-	runShapes(t, sniff.TwoColumns, []shaped{
+	runShapes(t, sniff.TwoColumns, []shapeCase{
 		{name: "either", mapping: m, table: with("payer proxy", "", "sct,7700"), line: 3},
 		{name: "both", mapping: m, table: with("payer bban", "5500", "sct,7700"), line: 3},
 		{name: "counterparty", mapping: legsMap + "}", line: 3,
@@ -209,7 +209,7 @@ func TestChangeFeeds(t *testing.T) {
 		return table
 	}
 	const m, byID = partiesMap + "}", partiesMap + ", id: txn id}"
-	runShapes(t, sniff.ChangeFeed, []shaped{
+	runShapes(t, sniff.ChangeFeed, []shapeCase{
 		{name: "letters", mapping: m, table: feed("Op", "I", "D"), line: 3},
 		{name: "like directions", mapping: byID, table: feed("__op", "d", "c"), line: 2},
 		{name: "like a kind", mapping: m, table: feed("_change_type", "insert", "delete"), line: 3},

@@ -168,7 +168,7 @@ func TestDraftCountsOnceAcrossLayouts(t *testing.T) {
 	}
 }
 
-func TestDraftKnowsBothEntriesOfATransfer(t *testing.T) {
+func TestDraftCountsBothLegsAsOneTransfer(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const header = "AcctSvcrRef,Acct,BookgDt,CdtDbtInd,DbtrAcct,CdtrAcct,Amt"
 	const debit, credit = " / R1,71,2026-11-04,DBIT,,72,", " / R1,72,2026-11-04,CRDT,71,,"
@@ -178,7 +178,7 @@ func TestDraftKnowsBothEntriesOfATransfer(t *testing.T) {
 	}
 }
 
-func TestNameAloneRefusesNoCustomerList(t *testing.T) {
+func TestCustomerListNotRejectedByFileName(t *testing.T) {
 	for _, name := range []string{"deposit_accounts.csv", "Sparkasse.csv", "caisse_nord.csv", "cash/list.csv"} {
 		t.Chdir(t.TempDir())
 		f := files{"sepa.csv": sepaTable, name: "IBAN,Created,Branch / @A,2016-11-30,12"}
@@ -187,7 +187,7 @@ func TestNameAloneRefusesNoCustomerList(t *testing.T) {
 	}
 }
 
-func TestTablesThatAreNamed(t *testing.T) {
+func TestDiagnosticsNameSuspectTables(t *testing.T) {
 	const list = "accounts: {id: IBAN}\n"
 	cash := "sources:\n" + cashSource("cash", "Amount", "")
 	for name, c := range map[string]struct {
@@ -220,7 +220,7 @@ func TestTablesThatAreNamed(t *testing.T) {
 	}
 }
 
-func TestCashIsNoCustomerList(t *testing.T) {
+func TestCashTableRejectedAsCustomerList(t *testing.T) {
 	t.Chdir(t.TempDir())
 	f := files{"sepa.csv": sepaTable, "teller.csv": tellerTable}
 	if o, _ := f.run(t, "in", sepaMap+"accounts: {id: IBAN}\n", ""); o.err == nil {
@@ -228,7 +228,7 @@ func TestCashIsNoCustomerList(t *testing.T) {
 	}
 }
 
-func TestJointAccountHasItsFundsOnce(t *testing.T) {
+func TestJointAccountFundsCountedOnce(t *testing.T) {
 	t.Chdir(t.TempDir())
 	f := files{"sepa.csv": sepaTable, "list.csv": "IBAN,Funds / @A,1000 / @A,1000.00"}
 	f.run(t, "in", sepaMap+"accounts: {id: IBAN, own_funds: Funds}\n", "")

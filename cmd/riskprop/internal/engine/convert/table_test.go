@@ -11,7 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 )
 
-func TestForms(t *testing.T) {
+func TestTextTableFormats(t *testing.T) {
 	const head, want = "from;to;amount / ", "1,a,2,a,1250,0,"
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount}", "", []example{
 		{name: "title and total", rows: "October / " + head + "1;2;1250 / Total;;1250", want: want, warning: "line 4"},

@@ -73,7 +73,7 @@ func TestTimeOfDayColumn(t *testing.T) {
 
 // A date range that excludes most rows causes a warning, as when last month's mapping is applied to
 // this month's export.
-func TestDatesThatLeaveOutMostRows(t *testing.T) {
+func TestDateRangeExcludesMostRows(t *testing.T) {
 	const export = "from,to,amount,date\nx,y,1,2026-10-30\nx,y,2,2026-11-10\nx,y,3,2026-11-15\n" +
 		"x,y,4,2026-11-20\nx,y,5,2026-12-02\n"
 	for month, warns := range map[string]bool{"10": true, "11": false, "12": true} {

@@ -17,7 +17,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-func exact(t *testing.T, text string) *big.Rat {
+func parseRat(t *testing.T, text string) *big.Rat {
 	t.Helper()
 	x, ok := new(big.Rat).SetString(text)
 	if !ok {
@@ -39,16 +39,16 @@ func checkTotals(t *testing.T, dir string) *convert.Record {
 		t.Fatal(err)
 	}
 	rows, sum := 0, new(big.Rat)
-	fates := []string{"kept", "netted", "filtered", "outside", "unused", "repeated"}
-	for _, fate := range fates[:len(r.Rows)-1] {
-		m := exact(t, r.Money[fate].String())
-		if r.Rows[fate] < 0 || m.Sign() < 0 {
-			t.Errorf("%s is negative: %s", fate, data)
+	categories := []string{"kept", "netted", "filtered", "outside", "unused", "repeated"}
+	for _, category := range categories[:len(r.Rows)-1] {
+		m := parseRat(t, r.Money[category].String())
+		if r.Rows[category] < 0 || m.Sign() < 0 {
+			t.Errorf("%s is negative: %s", category, data)
 		}
-		rows += r.Rows[fate]
+		rows += r.Rows[category]
 		sum.Add(sum, m)
 	}
-	if rows != r.Rows["read"] || sum.Cmp(exact(t, r.Money["read"].String())) != 0 {
+	if rows != r.Rows["read"] || sum.Cmp(parseRat(t, r.Money["read"].String())) != 0 {
 		t.Errorf("the totals do not add up: %s", data)
 	}
 	return r
@@ -70,21 +70,21 @@ func checkKept(t *testing.T, dir string) *convert.Record {
 	sum := new(big.Rat)
 	for _, row := range rows[1:] {
 		if row[2] != "" { // not a withdrawal
-			sum.Add(sum, exact(t, row[4]))
+			sum.Add(sum, parseRat(t, row[4]))
 		}
 	}
-	if sum.Cmp(exact(t, r.Money["kept"].String())) != 0 {
+	if sum.Cmp(parseRat(t, r.Money["kept"].String())) != 0 {
 		t.Errorf("kept %s, and wrote %s", r.Money["kept"], sum.FloatString(4))
 	}
 	return r
 }
 
 const (
-	fatesMap = "version: 1 / transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, " +
+	totalsMap = "version: 1 / transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, " +
 		"amount: x, currency: c, time: day, kind: kind} / skip: {kind: [void]} / cash: {in: [cash], out: [atm]} / " +
 		"rates: {EUR: 1, USD: 0.5} / time: {layout: DD.MM.YY, period: month, start: 2026-10-01, end: 2026-10-31}"
-	fatesHeader = "f,fb,t,tb,x,c,day,kind / "
-	fatesRows   = fatesHeader +
+	totalsHeader = "f,fb,t,tb,x,c,day,kind / "
+	totalsRows   = totalsHeader +
 		"1,a,2,b,100,EUR,1.10.26, / 1,a,2,b,-30,EUR,2.10.26, / " + // partial reversal
 		"1,a,3,b,7,EUR,1.10.26, / 1,a,3,b,-7,EUR,2.10.26, / " + // full reversal
 		",,1,a,400.5,USD,3.10.26,cash / " +
@@ -94,7 +94,7 @@ const (
 )
 
 func TestTotals(t *testing.T) {
-	prepare(t, lines(fatesMap), lines(fatesRows)).wantSuccess(t)
+	prepare(t, lines(totalsMap), lines(totalsRows)).wantSuccess(t)
 	r := checkKept(t, "out/a")
 	rows := map[string]int{"read": 14, "kept": 2, "netted": 3, "filtered": 3, "outside": 2, "unused": 4}
 	money := map[string]json.Number{
@@ -107,14 +107,14 @@ func TestTotals(t *testing.T) {
 }
 
 // The totals account for every row and amount, however the payments are netted.
-func TestTotalsOfRandomBooks(t *testing.T) {
+func TestTotalsOfRandomExports(t *testing.T) {
 	long.NoRace(t)
 	const statement = "version: 1 / transactions: {account: f, counterparty: t, counterparty_bank: tb, amount: x, " +
 		"time: day, kind: kind} / reversals: {kind: r} / skip: {kind: void} / cash: {in: [cash]} / " + months
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		pick := func(list ...string) string { return list[r.IntN(len(list))] }
-		table, size, sum := lines(fatesHeader+"1,a,9,b,5,EUR,1.10.26,"), 5, 5
+		table, size, sum := lines(totalsHeader+"1,a,9,b,5,EUR,1.10.26,"), 5, 5
 		for range 200 {
 			x := r.IntN(12) - 3
 			size += max(x, -x)
@@ -122,7 +122,7 @@ func TestTotalsOfRandomBooks(t *testing.T) {
 			table += fmt.Sprintf("%d,a,%d,%s,%d,EUR,%s,%s\n", 1+r.IntN(3), 1+r.IntN(3), pick("a", "a", "b"), x,
 				pick("29.9.26", "1.10.26", "3.10.26", "2.11.26"), pick("", "", "r", "void", "cash", "atm"))
 		}
-		prepare(t, lines(pick(statement, fatesMap+" / negative: reversal")), table).wantSuccess(t)
+		prepare(t, lines(pick(statement, totalsMap+" / negative: reversal")), table).wantSuccess(t)
 		got := checkKept(t, "out/a")
 		if got.Rows["read"] != 201 || got.Money["read"].String() != fmt.Sprint(size, ".0000") ||
 			got.ControlSum.String() != fmt.Sprint(sum, ".0000") {
@@ -140,12 +140,12 @@ func TestControlTotals(t *testing.T) {
 		rows           int64
 		sum, problem   string
 	}{
-		{fatesMap, fatesRows, 14, "-490.50000001", ""},
-		{fatesMap, fatesRows, 15, "-490.5", "--control-rows"},
-		{fatesMap, fatesRows, 0, "-490.5", "--control-rows"},
-		{fatesMap, fatesRows, 14, "-490.51", "--control-sum"},
-		{fatesMap, fatesRows, 14, "490.5", "--control-sum"},
-		{fatesMap, fatesRows, 14, "0", "--control-sum"},
+		{totalsMap, totalsRows, 14, "-490.50000001", ""},
+		{totalsMap, totalsRows, 15, "-490.5", "--control-rows"},
+		{totalsMap, totalsRows, 0, "-490.5", "--control-rows"},
+		{totalsMap, totalsRows, 14, "-490.51", "--control-sum"},
+		{totalsMap, totalsRows, 14, "490.5", "--control-sum"},
+		{totalsMap, totalsRows, 14, "0", "--control-sum"},
 		{columns, "f,t,d,c / 1,2,5,0 / 1,2,,7 / Total,,5,7", 2, "12", ""},
 		{columns, thirds, 300, "99.999999", ""},
 		{columns, thirds, 300, "100.02", "--control-sum"},

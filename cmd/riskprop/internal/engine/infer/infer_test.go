@@ -219,7 +219,7 @@ func TestSuspected(t *testing.T) {
 }
 
 // Inference must not depend on the value of a closed account, whose score is not released.
-func TestClosedTellsNothing(t *testing.T) {
+func TestClosedValuesAreIgnored(t *testing.T) {
 	v, opened, _ := run(read(t, schema.Neighbourhood, map[string]float64{"a1": 0.3, "a2": 0, "b1": 1, "b2": 0.4},
 		"b1 a1 10", "a2 b2 20", "a1 a2 5"))
 	opened.Closed = []bool{false, true}

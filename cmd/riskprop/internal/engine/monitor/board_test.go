@@ -17,13 +17,13 @@ import (
 )
 
 // countingLog is a bus.Log that counts successful Get calls per subject.
-type counted struct {
+type countingLog struct {
 	bus.Log
 	mu   sync.Mutex
 	gets map[string]int
 }
 
-func (c *counted) Get(ctx context.Context, subject string) ([]byte, error) {
+func (c *countingLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	data, err := c.Log.Get(ctx, subject)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,7 +63,7 @@ func TestOpenMonths(t *testing.T) {
 	s.Announce(s.Terms(v, "2025-12"), schema.MonthReady, "alice", "bob")
 	s.Announce(s.Terms(v, "2026-03"), schema.MonthReady, "bob")
 	s.Announce(s.Terms(v, "2026-04"), schema.MonthReady, "bob")
-	log := &counted{Log: s.Store().Open(nil), gets: make(map[string]int)}
+	log := &countingLog{Log: s.Store().Open(nil), gets: make(map[string]int)}
 	if err := log.Append(t.Context(), "risk.run-2026-01.propagate.0.all.bob.head", []byte("unsigned")); err != nil {
 		t.Fatal(err)
 	}

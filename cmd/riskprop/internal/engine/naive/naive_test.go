@@ -73,7 +73,7 @@ func TestWeightedSum(t *testing.T) {
 
 // TestMatchesPaillier checks that this package and package paillier decrypt a ciphertext to the
 // same plaintext.
-func TestLikePaillier(t *testing.T) {
+func TestMatchesPaillier(t *testing.T) {
 	key, shares := pailliertest.Deal(sample.Hash("naive", []byte(t.Name())), 256, parties, threshold)
 	k, err := NewKey(key.N, parties)
 	if err != nil {
@@ -96,7 +96,7 @@ func TestLikePaillier(t *testing.T) {
 
 // TestInvalidInputs checks that Combine rejects incorrect partial decryptions, and that NewKey
 // rejects a modulus with a prime factor no greater than the number of parties.
-func TestRefused(t *testing.T) {
+func TestInvalidInputs(t *testing.T) {
 	k, shares := deal(t)
 	c := k.Encrypt(rand.Reader, big.NewInt(1))
 	var partials []*big.Int

@@ -190,9 +190,9 @@ func TestParquet(t *testing.T) {
 }
 
 // omitEmptyCodec encodes empty input as zero bytes, as parquet-java does in version 2 data pages.
-type sparing struct{ compress.Codec }
+type omitEmptyCodec struct{ compress.Codec }
 
-func (c sparing) Encode(dst, src []byte) ([]byte, error) {
+func (c omitEmptyCodec) Encode(dst, src []byte) ([]byte, error) {
 	if len(src) == 0 {
 		return dst[:0], nil
 	}
@@ -208,7 +208,7 @@ func TestParquetPageOfNulls(t *testing.T) {
 	codecs := []compress.Codec{&parquet.Snappy, &parquet.Gzip, &parquet.Zstd, &parquet.Brotli, &parquet.Lz4Raw}
 	for _, codec := range codecs {
 		t.Run(codec.String(), func(t *testing.T) {
-			data := parquetOf(t, rows, parquet.Compression(sparing{codec}), parquet.DataPageVersion(2),
+			data := parquetOf(t, rows, parquet.Compression(omitEmptyCodec{codec}), parquet.DataPageVersion(2),
 				parquet.MaxRowsPerRowGroup(1))
 			wantRows(t, data, Options{}, "ID|Fee", "a|n:", "b|n:0.5")
 		})

@@ -124,7 +124,7 @@ func TestShow(t *testing.T) {
 }
 
 // The JSON report's field names must not change.
-func TestNames(t *testing.T) {
+func TestJSONFieldNames(t *testing.T) {
 	q, around := quartiles{}, cost{}
 	text, err := json.Marshal(Report{
 		Keygen: &keygenReport{Runs: []keygenRun{{Around: &around}}, Seconds: &q},

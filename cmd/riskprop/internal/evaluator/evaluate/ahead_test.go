@@ -13,7 +13,7 @@ import (
 
 // When models are trained on an earlier month, reporting an account in the new month only removes
 // it from the ranking.
-func TestNewMonthKnowsNoReport(t *testing.T) {
+func TestNewMonthScoresIgnoreReports(t *testing.T) {
 	long.NoRace(t)
 	const reports = learn.MinReported
 	// reported returns a network in which some accounts at each bank are reported and have a score
@@ -68,7 +68,7 @@ func TestNewMonthKnowsNoReport(t *testing.T) {
 }
 
 // The summary omits networks without a model and steps that were not measured.
-func TestSummarizeAhead(t *testing.T) {
+func TestSummarizeNewMonth(t *testing.T) {
 	var r report
 	r.summarizeNewMonth([]result{{ahead: []float64{0.1, 0.5}}, {}, {ahead: []float64{0.3, 0.7}}})
 	var got []string

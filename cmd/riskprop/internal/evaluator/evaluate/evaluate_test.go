@@ -64,7 +64,7 @@ func TestEstimate(t *testing.T) {
 }
 
 // Results computed from one bank's data do not depend on other banks' scores.
-func TestAloneNeedsNobody(t *testing.T) {
+func TestAloneIgnoresOtherBanks(t *testing.T) {
 	long.Gate(t)
 	n, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 1000, Seed: 1})
 	if err != nil {
@@ -96,7 +96,7 @@ func TestAloneNeedsNobody(t *testing.T) {
 
 // smallExperiment returns a three-bank experiment in which own holds alice's labels. Each element
 // of files holds one bank's accounts and transactions.
-func small(t *testing.T, header string, own labels, files ...[2]string) *experiment {
+func smallExperiment(t *testing.T, header string, own labels, files ...[2]string) *experiment {
 	d := &data{banks: exampledata.BankNames(3), labels: []labels{own, nil, nil}}
 	for _, f := range files {
 		d.files = append(d.files, ledger.Files{
@@ -117,7 +117,7 @@ func small(t *testing.T, header string, own labels, files ...[2]string) *experim
 func TestWithhold(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	const bob, charlie = "x,bob,b,alice,5\nx,bob,c,alice,1\n", "y,charlie,c,alice,9\n"
-	e := small(t, header, labels{"c": "mule"},
+	e := smallExperiment(t, header, labels{"c": "mule"},
 		[2]string{"a,0\nb,0\nc,0\nd,0\n", "b,alice,a,alice,5\n" + bob + charlie},
 		[2]string{"x,1\n", bob}, [2]string{"y,0.1\n", charlie})
 	for least, want := range map[int][2]float64{0: {0, 1. / 3}, 2: {0.5, 1}} {
@@ -133,7 +133,7 @@ func TestWithhold(t *testing.T) {
 func TestWithheldByRules(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,kind\n"
 	const wage, gift = "x,bob,a,alice,5,wages\n", "y,charlie,a,alice,5,transfer\n"
-	e := small(t, header, labels{"a": "mule"}, [2]string{"a,0\n", wage + gift},
+	e := smallExperiment(t, header, labels{"a": "mule"}, [2]string{"a,0\n", wage + gift},
 		[2]string{"x,1\n", wage}, [2]string{"y,1\n", gift})
 	for name, want := range map[string]float64{ownFunds: 0, noWages: 1} {
 		s := setting(name, 0.8, 3, 1)

@@ -78,7 +78,7 @@ func TestReportsTrainForTwelveMonths(t *testing.T) {
 	}
 }
 
-func TestOnlyInvestigationsTeachAndLate(t *testing.T) {
+func TestTrainingUsesOnlyDelayedOutcomes(t *testing.T) {
 	d := newDraw(t, Options{Months: 4, Accounts: 150, Capacity: learn.MinReported})
 	for _, m := range d.months {
 		clear(m.launders)

@@ -41,7 +41,7 @@ func TestTallies(t *testing.T) {
 	}
 }
 
-func TestMainPartiesAreNotOnTheList(t *testing.T) {
+func TestAskListOmitsUnrankedCounterparties(t *testing.T) {
 	var got tally
 	contacts := []analysis.Contact{{Ask: true}, {Ask: true, AskRank: 1}}
 	new(data).tallyAskList(&got, []analysis.Case{{Counterparties: contacts}})

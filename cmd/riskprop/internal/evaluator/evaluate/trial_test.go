@@ -115,7 +115,7 @@ func TestPrecision(t *testing.T) {
 
 func TestLists(t *testing.T) {
 	const header, pays = "id_source,bank_source,id_destination,bank_destination,amount\n", "a,alice,x,bob,3\nx,bob,a,alice,5\n"
-	e := small(t, header, nil, [2]string{"a,0.5\nb,0\n", pays + "z,far,a,alice,100\n,,a,alice,20\nb,alice,a,alice,7\n"},
+	e := smallExperiment(t, header, nil, [2]string{"a,0.5\nb,0\n", pays + "z,far,a,alice,100\n,,a,alice,20\nb,alice,a,alice,7\n"},
 		[2]string{"x,0\n", pays}, [2]string{"y,0\n", ""})
 	want := [][]float64{{0.5, 0}, {132, 0}, {12, 0}, {3, 7}, {2, 0}, {1, 1}, {3, 1}}
 	for i, name := range simpleLists() {

@@ -14,7 +14,7 @@ import (
 )
 
 // findInReport returns the first submatch of each match of pattern in report.html, unescaped.
-func onPage(t *testing.T, pattern string) (found []string) {
+func findInReport(t *testing.T, pattern string) (found []string) {
 	t.Helper()
 	page, err := os.ReadFile("out/here/report.html")
 	clitest.Check(t, err)
@@ -58,17 +58,17 @@ func TestDecisionsRoundTrip(t *testing.T) {
 				}
 			}
 			clitest.MustRun(t, "alone", "--data", "here", "--out", "out")
-			lines, err := url.PathUnescape(strings.Join(onPage(t, `value="([^"]*)">`+c.outcome+`</button>`), ""))
+			lines, err := url.PathUnescape(strings.Join(findInReport(t, `value="([^"]*)">`+c.outcome+`</button>`), ""))
 			if err != nil || !strings.Contains(lines, c.line+"\n") || !strings.Contains(lines, "'=1+1") {
 				t.Fatalf("the lines are %q: %v", lines, err)
 			}
-			labels := c.labels + onPage(t, `data-prefix="([^"]*)"`)[0] + lines
+			labels := c.labels + findInReport(t, `data-prefix="([^"]*)"`)[0] + lines
 			clitest.Check(t, os.WriteFile("here/labels.csv", []byte(labels), 0o600))
 
-			command := strings.Fields(onPage(t, `"command">riskprop (report [^<]*)`)[0] + " --json")
+			command := strings.Fields(findInReport(t, `"command">riskprop (report [^<]*)`)[0] + " --json")
 			var report struct{ Alerts map[string]int }
 			clitest.Check(t, json.Unmarshal([]byte(clitest.MustRun(t, command...)), &report))
-			left := onPage(t, `(class="choices"|id="outcomes"|id="reported-earlier")`)
+			left := findInReport(t, `(class="choices"|id="outcomes"|id="reported-earlier")`)
 			if report.Alerts[c.outcome] != len(ids) || left != nil {
 				t.Errorf("the alerts are %v, and the page still has %q", report.Alerts, left)
 			}

@@ -30,7 +30,7 @@ func create(t *testing.T, path, text string) {
 // setUpHistory changes to a new bank directory with three months: one repeated, one with a local
 // report, and one with data but no results. The account iban receives a different amount in each
 // data set.
-func enterYears(t *testing.T) {
+func setUpHistory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "config.yaml", "version: 1\nname: bob\nidentity: i\nconsortium: c\nservers: [nats://127.0.0.1:1]\n"+
 		"data: data/MONTH/bob\nscores: scores\n")
@@ -88,7 +88,7 @@ func historyOf(t *testing.T, status int, id string) (h history) {
 }
 
 func TestHistoryHasEveryRun(t *testing.T) {
-	enterYears(t)
+	setUpHistory(t)
 	forgotten := config.Forgotten{Before: "2026-02", Except: []string{"2026-01"}}
 	write(t, "bob.forgotten.json", string(forgotten.Marshal()))
 	h := historyOf(t, 0, "nl91 abna 0417 1643 00")
@@ -117,7 +117,7 @@ func TestHistoryHasEveryRun(t *testing.T) {
 }
 
 func TestHistoryOfAccountsWithoutScores(t *testing.T) {
-	enterYears(t)
+	setUpHistory(t)
 	for id, want := range map[string]string{
 		"payer":    "alice 0 100 false;alice 0 200 false;alice 0 300 false;alice 0 400 false;",
 		"unscored": strings.Repeat("bob 0 7 false;", 4),
@@ -134,7 +134,7 @@ func TestHistoryOfAccountsWithoutScores(t *testing.T) {
 }
 
 func TestHistoryNamesEveryFile(t *testing.T) {
-	enterYears(t)
+	setUpHistory(t)
 	want := []string{"data/2026-01/bob.first/adjacent.csv", "data/2026-03/bob/margin.csv",
 		"data/2026-04/.bob.replaced/transactions.csv", "data/2026-04/.stage.riskprop-A.tmp/bob/transactions.csv",
 		"scores/failed/unmatched.csv", "scores/loose\x1b.csv"}
@@ -157,8 +157,8 @@ func TestHistoryNamesEveryFile(t *testing.T) {
 	}
 }
 
-func TestHistoryGoesOnAfterDamage(t *testing.T) {
-	enterYears(t)
+func TestHistoryContinuesAfterDamage(t *testing.T) {
+	setUpHistory(t)
 	for path, month := range map[string]string{"scores/local/2026-02/run.json": "2026-02",
 		"scores/first/scores.csv": "2026-01", "scores/second/cases.csv": "2026-01", "labels.csv": "2026-01",
 		"data/2026-01/bob.first/accounts.csv": "2026-01", "data/2026-03/bob/transactions.csv": "2026-03"} {
@@ -187,7 +187,7 @@ func TestHistoryGoesOnAfterDamage(t *testing.T) {
 }
 
 func TestHistoryWithOtherLayouts(t *testing.T) {
-	enterYears(t)
+	setUpHistory(t)
 	clitest.Check(t, os.RemoveAll("scores"))
 	clitest.Check(t, os.Remove("data/2026-03/bob/monthly.json"))
 	settings := read(t, "config.yaml")
@@ -200,8 +200,8 @@ func TestHistoryWithOtherLayouts(t *testing.T) {
 	}
 }
 
-func TestHistoryCutsNoPath(t *testing.T) {
-	enterYears(t)
+func TestHistoryDoesNotTruncatePaths(t *testing.T) {
+	setUpHistory(t)
 	dir := "scores/" + strings.Repeat("long", 15)
 	create(t, dir+"/note.txt", iban)
 	create(t, dir+"/run.json", "{")

@@ -38,7 +38,7 @@ func run(t *testing.T, status int, line string) clitest.Outcome {
 
 // setUpBank changes to a new directory configured for bob. The returned function adds the data and
 // results of a finished run.
-func enterBank(t *testing.T) (finish func(session, maxRuns string)) {
+func setUpBank(t *testing.T) (finish func(session, maxRuns string)) {
 	long.NoRace(t)
 	example := os.DirFS("../../../../../exampledata")
 	dir := t.TempDir()
@@ -58,8 +58,8 @@ func enterBank(t *testing.T) (finish func(session, maxRuns string)) {
 	}
 }
 
-func TestMonthNamesTheLatestFinishedRun(t *testing.T) {
-	finish := enterBank(t)
+func TestMonthSelectsLatestFinishedRun(t *testing.T) {
+	finish := setUpBank(t)
 	p, err := config.Load("config.yaml", config.ParseParty)
 	clitest.Check(t, err)
 	want := func(data, scores string) {
@@ -100,8 +100,8 @@ func TestMonthNamesTheLatestFinishedRun(t *testing.T) {
 	run(t, 0, "explain NL-BOB-0008 --month 2026-12")
 }
 
-func TestCommandsOfThePageWork(t *testing.T) {
-	finish := enterBank(t)
+func TestCommandsShownInReportWork(t *testing.T) {
+	finish := setUpBank(t)
 	finish("run-2026-11", "1")
 	finish("run-2026-12", "1")
 	run(t, 0, "report --month 2026-11 --alerts 1 --out narrow")
@@ -117,7 +117,7 @@ func TestCommandsOfThePageWork(t *testing.T) {
 }
 
 func TestSupersede(t *testing.T) {
-	finish := enterBank(t)
+	finish := setUpBank(t)
 	const old, flags = "scores/run-2026-11-try2", " --data data/MONTH/bob --scores scores/run-2026-11-try2"
 	finish("run-2026-11-try2", "1")
 	clitest.Check(t, os.RemoveAll("data"))
@@ -165,8 +165,8 @@ func TestSupersede(t *testing.T) {
 	clitest.Check(t, analysis.Supersede("scores/deleted", "run-2026-11-2"))
 }
 
-func TestLabelsThatTheFolderNames(t *testing.T) {
-	enterBank(t)("run-2026-11", "1")
+func TestLabelsFileFromMonthlyJSON(t *testing.T) {
+	setUpBank(t)("run-2026-11", "1")
 	clitest.Check(t, os.Symlink("data/2026-11/bob", "bob"))
 	absolute, err := filepath.Abs("outcomes.csv")
 	clitest.Check(t, err)

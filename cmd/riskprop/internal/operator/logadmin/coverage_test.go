@@ -10,7 +10,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 )
 
-func TestCoverage(t *testing.T) {
+func TestReplicaCoverage(t *testing.T) {
 	type result struct{ qualified, failed, damaged bool }
 	for verified, want := range map[error]result{
 		nil: {},

@@ -25,7 +25,7 @@ func TestFlippedBit(t *testing.T) {
 	} {
 		t.Run(stream, func(t *testing.T) {
 			t.Parallel()
-			s := newLossSite(t)
+			s := newBackedUpSite(t)
 			s.Server.Shutdown()
 			path := s.path(storedStreams + stream + "/msgs/1.blk")
 			block, err := os.ReadFile(path)

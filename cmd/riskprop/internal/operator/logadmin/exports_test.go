@@ -13,7 +13,7 @@ import (
 
 // The metrics for the operator's Prometheus alerts are available as soon as "log watch" has
 // started.
-func TestWatchExports(t *testing.T) {
+func TestWatchExportsMetrics(t *testing.T) {
 	t.Parallel()
 	s := newConsortium(t, 1)
 	clitest.Serve(t, s.path("servers/nats-1.conf"))
@@ -23,7 +23,7 @@ func TestWatchExports(t *testing.T) {
 	}
 	address := fmt.Sprint("127.0.0.1:", clitest.FreePorts(t, 1))
 	s.write("operator.yaml", string(operator)+"metrics: "+address+"\n")
-	s.speak("log", "watch", "--config=operator.yaml").until("Watching the log.")
+	s.startCommand("log", "watch", "--config=operator.yaml").waitFor("Watching the log.")
 	answer, err := http.Get("http://" + address + "/metrics")
 	if err != nil {
 		t.Fatal(err)

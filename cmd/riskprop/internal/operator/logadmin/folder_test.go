@@ -52,7 +52,7 @@ var relativePath = regexp.MustCompile(`^--((config|consortium|dir|file|from|out)
 
 // resolveArgs returns a copy of args with the relative paths in --flag=path arguments resolved
 // against f.dir. This avoids changing directory, so tests can run in parallel.
-func (f folder) in(args ...string) []string {
+func (f folder) resolveArgs(args ...string) []string {
 	args = slices.Clone(args)
 	for i, arg := range args {
 		if relativePath.MatchString(arg) {
@@ -63,12 +63,12 @@ func (f folder) in(args ...string) []string {
 }
 
 func (f folder) run(args ...string) clitest.Outcome {
-	return clitest.Run(f.t, f.in(args...)...)
+	return clitest.Run(f.t, f.resolveArgs(args...)...)
 }
 
 func (f folder) mustRun(args ...string) string {
 	f.t.Helper()
-	return clitest.MustRun(f.t, f.in(args...)...)
+	return clitest.MustRun(f.t, f.resolveArgs(args...)...)
 }
 
 // newConsortium creates a consortium in a temporary folder, with configurations for the operator,
@@ -96,7 +96,7 @@ func newConsortium(t *testing.T, n int) folder {
 }
 
 // loadParty loads the named party's configuration and identity.
-func (f folder) partyOf(name string) (*config.Party, *config.Identity) {
+func (f folder) loadParty(name string) (*config.Party, *config.Identity) {
 	t := f.t
 	t.Helper()
 	p, err := config.Load(f.path(name+".yaml"), config.ParseParty)
@@ -114,7 +114,7 @@ func (f folder) partyOf(name string) (*config.Party, *config.Identity) {
 func (f folder) openAs(name string) *jet.Log {
 	t := f.t
 	t.Helper()
-	p, id := f.partyOf(name)
+	p, id := f.loadParty(name)
 	log, done, err := client.Dial(t.Context(), p, id, ui.NewLogger(io.Discard, false))
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +125,7 @@ func (f folder) openAs(name string) *jet.Log {
 
 // backgroundCommand is a command running in a goroutine. It buffers the command's output until
 // waitFor consumes it.
-type speaker struct {
+type backgroundCommand struct {
 	t     *testing.T
 	mu    sync.Mutex
 	more  sync.Cond
@@ -135,15 +135,15 @@ type speaker struct {
 
 // startCommand runs a command in the background. When the test ends, the command is cancelled and
 // must exit successfully.
-func (f folder) speak(args ...string) *speaker {
+func (f folder) startCommand(args ...string) *backgroundCommand {
 	t := f.t
 	t.Helper()
-	s := &speaker{t: t}
+	s := &backgroundCommand{t: t}
 	s.more.L = &s.mu
 	ctx, cancel := context.WithCancel(t.Context())
 	status := make(chan int, 1)
 	go func() {
-		status <- cli.Run(ctx, f.in(args...), s, s)
+		status <- cli.Run(ctx, f.resolveArgs(args...), s, s)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.ended = true
@@ -158,7 +158,7 @@ func (f folder) speak(args ...string) *speaker {
 	return s
 }
 
-func (s *speaker) Write(p []byte) (int, error) {
+func (s *backgroundCommand) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.text += string(p)
@@ -168,7 +168,7 @@ func (s *speaker) Write(p []byte) (int, error) {
 
 // waitFor blocks until the command prints text. It consumes the output through text, and returns
 // the portion before it.
-func (s *speaker) until(text string) string {
+func (s *backgroundCommand) waitFor(text string) string {
 	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,7 @@ import (
 
 // forget runs "forget" on the first month as the named party. It checks the exit status, and that
 // the result for p.log is want.
-func (p *periods) forget(name string, status int, want string, flags ...string) {
+func (p *monthlyLogs) forget(name string, status int, want string, flags ...string) {
 	p.t.Helper()
 	args := []string{"forget", "--config=" + name + ".yaml", "--json", "--before", dates.AddMonths(p.month, 1)}
 	got := p.run(append(args, flags...)...)
@@ -37,16 +37,16 @@ func (p *periods) forget(name string, status int, want string, flags ...string) 
 
 // release makes every bank consent to deleting p.log. It marks the month as forgotten first, to
 // bypass the check for open months.
-func (p *periods) release() {
+func (p *monthlyLogs) release() {
 	for _, bank := range []string{"alice", "bob", "charlie"} {
-		c, _ := p.partyOf(bank)
+		c, _ := p.loadParty(bank)
 		p.write(c.ForgottenFile(), string(config.Forgotten{Before: dates.AddMonths(p.month, 1)}.Marshal()))
 		p.forget(bank, cli.StatusOK, "released", "--yes")
 	}
 }
 
-func (p *periods) backUp(folder string) string {
-	return p.operate(cli.StatusOK, "backup", "--out="+folder).of(p.log).Backup
+func (p *monthlyLogs) backUp(folder string) string {
+	return p.runLogCommand(cli.StatusOK, "backup", "--out="+folder).of(p.log).Backup
 }
 
 // The operator's "forget" resumes after a crash that left the heads saved but some streams
@@ -55,10 +55,10 @@ func TestOperatorsForgetResumes(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	for deleted := range 3 {
-		p := newPeriods(t)
+		p := newMonthlyLogs(t)
 		p.release()
 		backup := p.backUp("backups")
-		operator, _ := p.partyOf("oscar")
+		operator, _ := p.loadParty("oscar")
 		p.must(audit.SaveHeads(t.Context(), operator, p.openAs("oscar").Sibling(p.log), p.log, client.Hooks{}))
 		for _, stream := range []string{p.log, jet.HeadsStream(p.log, "alice")}[:deleted] {
 			p.site.AsOperator(func(nc *jet.Conn, _ jet.LogConfig) error {
@@ -67,7 +67,7 @@ func TestOperatorsForgetResumes(t *testing.T) {
 				return js.DeleteStream(t.Context(), stream)
 			})
 		}
-		p.operate(cli.StatusOK, "create")
+		p.runLogCommand(cli.StatusOK, "create")
 		p.backUp("backups")
 		p.forget("oscar", cli.StatusOK, "retired", "--yes", "--backups", p.path("backups"))
 		if _, err := os.Stat(backup); err == nil || p.stored()[p.log].Streams != nil {
@@ -79,14 +79,14 @@ func TestOperatorsForgetResumes(t *testing.T) {
 func TestForgetKeepsADivergedBackup(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	early := p.backUp("early")
-	p.claimResults("alice")
+	p.announceDone("alice")
 	late := p.backUp("late")
 	p.delete(p.log)
 	flags := []string{"--yes", "--backups", p.path("late"), "--backups", p.path("early")}
 	p.forget("oscar", cli.StatusOK, "missing", flags...)
-	p.operate(cli.StatusOK, "restore", "--from="+early)
+	p.runLogCommand(cli.StatusOK, "restore", "--from="+early)
 	p.release()
 	for range 2 {
 		p.forget("oscar", cli.StatusFailed, "failed", flags...)
@@ -98,10 +98,10 @@ func TestForgetKeepsADivergedBackup(t *testing.T) {
 	}
 }
 
-func TestForgetOfNothing(t *testing.T) {
+func TestForgetWithNothingToDelete(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	for _, name := range []string{"audrey", "oscar"} {
 		if got := p.mustRun("forget", "--config="+name+".yaml", "--before=2019-01", "--yes"); got == "" {
 			t.Errorf("%s is told nothing", name)
@@ -114,7 +114,7 @@ func TestForgetOfNothing(t *testing.T) {
 func TestAdviceForBackupsWithoutALog(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	p.backUp("backups")
 	advised := func() bool {
 		got := p.run("log", "backup", "--config=oscar.yaml", "--out=backups")
@@ -133,12 +133,12 @@ func TestAdviceForBackupsWithoutALog(t *testing.T) {
 func TestForgetKeepsRecentBackupsOfAReplacedLog(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	p.log = "RISK"
-	p.claimResults("alice")
+	p.announceDone("alice")
 	backup := p.backUp("backups")
 	p.amend(config.Amendment{From: "2020-01", Log: "NEXT"})
-	p.operate(cli.StatusOK, "create")
+	p.runLogCommand(cli.StatusOK, "create")
 	for _, name := range []string{"alice", "bob", "charlie", "oscar"} {
 		p.mustRun("log", "retire", p.log, "--config="+name+".yaml")
 	}
@@ -154,7 +154,7 @@ func TestForgetKeepsRecentBackupsOfAReplacedLog(t *testing.T) {
 // data.
 func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	// Start the invitation relative to today: a first month that is ten years old is treated as
 	// unset.
 	p.write(p.path("template.yaml"), "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"+
@@ -168,7 +168,7 @@ func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 		"bob":   "monthly: {exports: exports, mapping: mapping.yaml, labels: labels.csv}",
 	} {
 		p.site.Configure(bank, "consortium:", "invitation: invitation.txt", "data: data/MONTH/"+bank, setting)
-		c, _ := p.partyOf(bank)
+		c, _ := p.loadParty(bank)
 		p.write(c.ForgottenFile(), string(config.Forgotten{Before: p.month}.Marshal()))
 		got := p.run("forget", "--config="+bank+".yaml", "--before", dates.AddMonths(p.month, 1))
 		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, p.month) {
@@ -184,7 +184,7 @@ func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 
 func TestForgetWarnsOfExceptions(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	args := []string{"forget", "--config=alice.yaml", "--before=2021-01"}
 	p.mustRun(append(args, "--except=2020-05", "--yes")...)
 	for except, want := range map[string]string{
@@ -200,7 +200,7 @@ func TestForgetWarnsOfExceptions(t *testing.T) {
 // month's state is reported as unknown, since later records could be missing.
 func TestAuditorSavesAnOpenMonth(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	got := p.run("forget", "--config=audrey.yaml", "--json", "--yes", "--before", dates.AddMonths(p.month, 1))
 	var saved struct{ Logs []struct{ Open []string } }
 	p.must(json.Unmarshal([]byte(got.Stdout), &saved))

@@ -13,7 +13,7 @@ import (
 
 // Lost parts are detected even if their head also lists a part for a former member.
 func TestLossAfterDeparture(t *testing.T) {
-	present, key := consortiumOf(t, 0)
+	present, key := testRoster(t, 0)
 	dora := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)
 	former, err := schema.NewRoster([]schema.Member{present.Member(0), present.Member(1), present.Member(2),
 		{Name: "dora", Sign: [32]byte(dora), Seal: [32]byte{9, 9}}})

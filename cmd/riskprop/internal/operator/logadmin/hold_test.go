@@ -16,7 +16,7 @@ import (
 
 // wantHolds runs "forget" as the named party. It checks the exit status, and that the months on
 // hold equal want.
-func (p *periods) wantHolds(name string, status int, want []string, flags ...string) {
+func (p *monthlyLogs) wantHolds(name string, status int, want []string, flags ...string) {
 	p.t.Helper()
 	got := p.run(append([]string{"forget", "--json", "--config=" + name + ".yaml"}, flags...)...)
 	var r struct{ Held []string }
@@ -28,9 +28,9 @@ func (p *periods) wantHolds(name string, status int, want []string, flags ...str
 
 func TestHoldAtABank(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	const before = "--before=2021-01"
-	c, _ := p.partyOf("alice")
+	c, _ := p.loadParty("alice")
 	results := c.Scores + "/run-2020-05"
 	p.must(os.MkdirAll(results, 0o700))
 	p.write(results+"/run.json", `{"bank": "alice", "session": "run-2020-05"}`)
@@ -59,21 +59,21 @@ func TestHoldAtABank(t *testing.T) {
 
 func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	first := p.backUp("backups")
 	p.must(os.CopyFS(first+".legal", os.DirFS(first)))
 	p.wantHolds("oscar", cli.StatusOK, []string{p.month}, "--hold="+p.month)
 	// Finish the month, so that the last backup below sees a finished, unchanged log.
-	p.claimResults("alice", "bob", "charlie")
+	p.announceDone("alice", "bob", "charlie")
 	p.release()
-	r := p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=1").of(p.log)
+	r := p.runLogCommand(cli.StatusOK, "backup", "--out=backups", "--keep=1").of(p.log)
 	flags := []string{"--yes", "--backups", p.path("backups")}
 	p.forget("oscar", cli.StatusOK, "kept", flags...)
 	if _, err := os.Stat(first); err != nil || r.Held != p.month || p.stored()[p.log].Streams == nil {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	p.wantHolds("oscar", cli.StatusOK, nil, "--lift="+p.month)
-	p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=1")
+	p.runLogCommand(cli.StatusOK, "backup", "--out=backups", "--keep=1")
 	if _, err := os.Stat(first); err == nil {
 		t.Error("the expired backup outlasts the hold")
 	}
@@ -95,10 +95,10 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 func TestHoldStopsLogRetire(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
-	p.claimResults("alice")
+	p := newMonthlyLogs(t)
+	p.announceDone("alice")
 	p.amend(config.Amendment{From: "2020-01", Log: "NEXT"})
-	p.operate(cli.StatusOK, "create")
+	p.runLogCommand(cli.StatusOK, "create")
 	for _, name := range []string{"alice", "bob", "charlie", "oscar"} {
 		p.retireAfterHold(name)
 	}
@@ -106,10 +106,10 @@ func TestHoldStopsLogRetire(t *testing.T) {
 
 // A hold blocks "log retire" even if the configuration selects a different log and the held log has
 // no session that identifies its month.
-func TestHoldWithAChosenLog(t *testing.T) {
+func TestHoldWithExplicitlyConfiguredLog(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	next := "log: RISK-" + dates.AddMonths(p.month, 1)
 	for _, name := range []string{"alice", "bob", "charlie", "oscar"} {
 		p.site.Configure(name, "consortium:", "invitation: invitation.txt", next)
@@ -119,7 +119,7 @@ func TestHoldWithAChosenLog(t *testing.T) {
 
 // retireAfterHold checks that the named party's "log retire" fails while p.month is on hold, and
 // succeeds once the hold is lifted.
-func (p *periods) retireAfterHold(name string) {
+func (p *monthlyLogs) retireAfterHold(name string) {
 	p.t.Helper()
 	retire := []string{"log", "retire", p.log, "--force", "--config=" + name + ".yaml"}
 	p.wantHolds(name, cli.StatusOK, []string{"2020-05", p.month}, "--hold=2020-05,"+p.month)

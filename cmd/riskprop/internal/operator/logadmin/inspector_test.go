@@ -18,7 +18,7 @@ import (
 
 // testRoster returns a three-member roster and alice's signing key. The signing keys are derived
 // from number.
-func consortiumOf(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey) {
+func testRoster(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey) {
 	t.Helper()
 	var members []schema.Member
 	var keys []ed25519.PrivateKey
@@ -62,8 +62,8 @@ func inspectStreams(t *testing.T, x *inspector, member string, taken time.Time, 
 
 // The inspector reports missing or altered records, without false positives.
 func TestInspector(t *testing.T) {
-	roster, key := consortiumOf(t, 0)
-	earlier, earlierKey := consortiumOf(t, 1)
+	roster, key := testRoster(t, 0)
+	earlier, earlierKey := testRoster(t, 1)
 	slot := func(to string, part schema.Part) schema.Slot {
 		return schema.Slot{Session: "s", Proto: schema.Keygen, To: to, From: "alice", Part: part}
 	}
@@ -115,8 +115,8 @@ func TestInspector(t *testing.T) {
 
 // A member cannot make the log check fail by writing unsigned heads. Heads from a former member do
 // fail the check as incomplete if the earlier consortium file is not supplied.
-func TestInspectorIgnoresNoise(t *testing.T) {
-	roster, _ := consortiumOf(t, 0)
+func TestInspectorIgnoresUnsignedHeads(t *testing.T) {
+	roster, _ := testRoster(t, 0)
 	for member, want := range map[string]string{"alice": "", "dave": "an earlier consortium have used it (dave)"} {
 		stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
 		u := ui.New(stdout, stderr, func(error) {})
@@ -139,8 +139,8 @@ func TestInspectorIgnoresNoise(t *testing.T) {
 
 // A missing broadcast part is reported as lost, except in key generation, where the sender may
 // withhold it until its next round.
-func TestInspectorMissesBroadcasts(t *testing.T) {
-	roster, key := consortiumOf(t, 0)
+func TestInspectorDetectsMissingBroadcasts(t *testing.T) {
+	roster, key := testRoster(t, 0)
 	for _, c := range []struct {
 		proto string
 		next  bool // the sender has published its next round's head

@@ -125,7 +125,7 @@ func TestMemberWithoutStreams(t *testing.T) {
 // the loss.
 func TestMemberLostWithoutTrace(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.must(os.RemoveAll(s.good))
 	detach(s.Site, "bob", "RISK-HEADS-bob", "RISK-PARTS-bob", "RISK")
 	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {

@@ -11,7 +11,7 @@ import (
 
 // File locks must be released immediately, even though a starting child process shares them between
 // fork and exec.
-func TestLocksEndWhileChildrenStart(t *testing.T) {
+func TestLocksAreReleasedWhileForking(t *testing.T) {
 	var children sync.WaitGroup
 	t.Cleanup(children.Wait)
 	children.Go(func() {

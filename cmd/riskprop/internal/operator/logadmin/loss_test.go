@@ -16,27 +16,27 @@ import (
 )
 
 // logSite is a test server together with the parties' files.
-type lossSite struct {
+type logSite struct {
 	*testbed.Site
 	folder
 	good string // path of the intact backup made by newBackedUpSite
 }
 
 // newSite returns a site whose server has not been started.
-func newSite(t *testing.T) *lossSite {
+func newSite(t *testing.T) *logSite {
 	dir := t.TempDir()
-	return &lossSite{Site: testbed.NewSiteIn(t, dir), folder: folder{t, dir}}
+	return &logSite{Site: testbed.NewSiteIn(t, dir), folder: folder{t, dir}}
 }
 
 // start starts the server, and creates an empty log.
-func (s *lossSite) start() *lossSite {
+func (s *logSite) start() *logSite {
 	s.Start(true)
 	return s
 }
 
 // newBackedUpSite returns a running site whose log holds the first rounds of a key generation and
 // has been backed up.
-func newLossSite(t *testing.T) *lossSite {
+func newBackedUpSite(t *testing.T) *logSite {
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
 	sessions.BeginKeys()
 	sessions.Play(testbed.Everybody(3))
@@ -49,7 +49,7 @@ func newLossSite(t *testing.T) *lossSite {
 }
 
 // log runs a log command as the operator and checks its exit status.
-func (s *lossSite) log(status int, args ...string) clitest.Outcome {
+func (s *logSite) log(status int, args ...string) clitest.Outcome {
 	s.t.Helper()
 	got := s.run(slices.Concat([]string{"log"}, args, []string{"--config=oscar.yaml"})...)
 	if got.Status != status {
@@ -58,14 +58,14 @@ func (s *lossSite) log(status int, args ...string) clitest.Outcome {
 	return got
 }
 
-func (s *lossSite) backups() []string {
+func (s *logSite) backups() []string {
 	all, err := filepath.Glob(s.path("backups/RISK-*"))
 	s.must(err)
 	return all
 }
 
 // lose stops the server, deletes the named file or folder, and restarts the server.
-func (s *lossSite) lose(name string) {
+func (s *logSite) lose(name string) {
 	path := s.path(name)
 	_, err := os.Stat(path)
 	s.must(err)
@@ -88,7 +88,7 @@ func TestLostStream(t *testing.T) {
 		}
 		t.Run(path, func(t *testing.T) {
 			t.Parallel()
-			s := newLossSite(t)
+			s := newBackedUpSite(t)
 			s.lose("store/jetstream/RISKPROP/streams/" + path)
 			s.log(cli.StatusFailed, "backup", "--out=backups", "--keep=1")
 			s.log(cli.StatusEnded, "check")
@@ -108,7 +108,7 @@ func TestLostStream(t *testing.T) {
 // A backup that omits a member's streams fails "log check", even if the member has written nothing.
 func TestBackupWithoutAMember(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	dropBob := func(folder string) {
 		var manifest map[string]any
 		text, err := os.ReadFile(folder + "/backup.json")
@@ -138,7 +138,7 @@ func TestBackupWithoutAMember(t *testing.T) {
 func TestPruneAfterALostStore(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	records := s.Records()
 	s.lose("store")
 	s.log(cli.StatusOK, "create")
@@ -178,9 +178,9 @@ func TestPruneAfterALostStore(t *testing.T) {
 }
 
 // Pruning keeps the new backup even if the clock was set back, and any backup that it cannot read.
-func TestPruneKeeps(t *testing.T) {
+func TestPruneKeepsNewAndUnreadableBackups(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	future := s.path("backups/RISK-29990101T000000.000Z")
 	s.must(os.Rename(s.good, future))
 	s.log(cli.StatusOK, "backup", "--out=backups", "--keep=1")
@@ -200,7 +200,7 @@ func TestPruneKeeps(t *testing.T) {
 // log with the same name.
 func TestRetireAfterLaterRecords(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	old := s.openAs("alice")
 	s.Configure("oscar", "log: NEXT")
 	s.log(cli.StatusOK, "create")
@@ -222,7 +222,7 @@ func TestRetireAfterLaterRecords(t *testing.T) {
 // Pruning deletes a backup's own files, but keeps any others in its folder.
 func TestPruneKeepsForeignFiles(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.write(s.good+"/alice-keys.age", "the only copy")
 	for range 2 {
 		s.log(cli.StatusOK, "backup", "--out=backups", "--keep=1")
@@ -237,7 +237,7 @@ func TestPruneKeepsForeignFiles(t *testing.T) {
 func TestCreateAfterALoss(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.lose("store/jetstream/RISKPROP/streams/RISK-HEADS-bob")
 	for range 2 {
 		s.log(cli.StatusEnded, "create")

@@ -14,7 +14,7 @@ import (
 )
 
 // finishedSite returns a site whose log has a finished key generation and a finished run.
-func finishedSite(t *testing.T) *lossSite {
+func finishedSite(t *testing.T) *logSite {
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
 	sessions.BeginKeys()
 	sessions.Play(nil)
@@ -57,9 +57,9 @@ func TestLostCommonStream(t *testing.T) {
 func TestBackupWithoutCommonStream(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	for name, damage := range map[string]func(*lossSite){
-		"lost":    func(s *lossSite) { s.lose("store/jetstream/RISKPROP/streams/RISK") },
-		"damaged": func(s *lossSite) { s.corrupt("RISK", ".all.bob.head") },
+	for name, damage := range map[string]func(*logSite){
+		"lost":    func(s *logSite) { s.lose("store/jetstream/RISKPROP/streams/RISK") },
+		"damaged": func(s *logSite) { s.corrupt("RISK", ".all.bob.head") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -109,7 +109,7 @@ func TestRestoreOfLaggingHeads(t *testing.T) {
 
 // appendAsSenders appends the records in sessions.Log.Order[from:], each as its sender, without
 // waiting for the common stream to catch up.
-func (s *lossSite) appendAsSenders(sessions *testbed.Sessions, from int) {
+func (s *logSite) appendAsSenders(sessions *testbed.Sessions, from int) {
 	t := s.t
 	logs := make(map[string]bus.Log)
 	for _, member := range sessions.Consortium.Roster().Names() {

@@ -44,11 +44,11 @@ func TestTwoConsortiaSideBySide(t *testing.T) {
 					shared[party] = first
 				}
 				second := a.newTenant(invited, c.banks, shared)
-				second.succeeds("op", "log create")
-				second.succeeds("op", "log backup --out DIR/backups")
+				second.wantSuccess("op", "log create")
+				second.wantSuccess("op", "log backup --out DIR/backups")
 				a.loseStreams()
 
-				first.succeeds("op", "log create")
+				first.wantSuccess("op", "log create")
 				if !c.empty {
 					first.beginSession("run")
 				}
@@ -56,8 +56,8 @@ func TestTwoConsortiaSideBySide(t *testing.T) {
 					a.unmark()
 				}
 				second.wantAllRefused()
-				first.succeeds("op", "log check")
-				first.succeeds("op", "log create")
+				first.wantSuccess("op", "log check")
+				first.wantSuccess("op", "log create")
 				a.wantMarked(true)
 			})
 		}
@@ -76,25 +76,25 @@ func (c *tenant) wantAllRefused() {
 	bank, before := c.banks[0], c.account.state()
 	for _, command := range []string{"log create", "log create --quota 0.5", "log watch", "log check", "doctor",
 		"log backup --out DIR/more", "log restore --from DIR/backups"} {
-		c.isRefused("op", command)
+		c.wantRefused("op", command)
 	}
 	for _, command := range []string{"party", "party --dry-run"} {
-		c.isRefused(bank, command+" --session DIR/template.yaml@"+c.month)
+		c.wantRefused(bank, command+" --session DIR/template.yaml@"+c.month)
 	}
 	if c.invited {
-		c.isRefused("op", forgetAll())
+		c.wantRefused("op", forgetAll())
 	} else {
-		c.isRefused(bank, "doctor")
-		c.isRefused(bank, "log retire OLD")
+		c.wantRefused(bank, "doctor")
+		c.wantRefused(bank, "log retire OLD")
 	}
 	c.rename()
 	for _, party := range slices.Backward(c.parties()) {
-		c.isRefused(party, "log retire "+c.log)
+		c.wantRefused(party, "log retire "+c.log)
 	}
 	for _, command := range []string{"log check", "log backup --out DIR/renamed", "doctor", forgetAll()} {
-		c.succeeds("op", command)
+		c.wantSuccess("op", command)
 	}
-	c.succeeds(bank, "audit sessions")
+	c.wantSuccess(bank, "audit sessions")
 	if !maps.Equal(before, c.account.state()) {
 		c.t.Error("the other consortium's logs have changed")
 	}
@@ -105,16 +105,16 @@ func TestAnotherInvitationIsAnotherOwner(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)
 	first := a.newTenant(true, "a b c", nil)
-	first.succeeds("op", "log create")
+	first.wantSuccess("op", "log create")
 	second := a.newTenant(true, "a b c", map[string]*tenant{"op": first, "a": first, "b": first, "c": first})
 	second.must(os.Remove(second.path("consortium")))
 	second.amend(config.Amendment{From: dates.AddMonths(first.month, -1), Consortium: second.keys(), Log: "RISK-MONTH",
 		Servers: []string{a.url}, SharedAccount: new(true), Session: second.path("template.yaml")})
-	second.isRefused("op", "log create") // must not create the earlier month's log either
-	second.isRefused("a", "doctor")
-	second.isRefused("op", forgetAll())
-	second.succeeds("op", "log create --earlier "+first.path("consortium"))
-	second.succeeds("op", "log check")
+	second.wantRefused("op", "log create") // must not create the earlier month's log either
+	second.wantRefused("a", "doctor")
+	second.wantRefused("op", forgetAll())
+	second.wantSuccess("op", "log create --earlier "+first.path("consortium"))
+	second.wantSuccess("op", "log check")
 }
 
 func TestOwnershipSurvives(t *testing.T) {
@@ -123,9 +123,9 @@ func TestOwnershipSurvives(t *testing.T) {
 		first, second := a.newTenant(invited, "a b c", nil), a.newTenant(invited, "a b c", nil)
 		stillOwned := func(command string) {
 			t.Helper()
-			first.succeeds("op", command)
+			first.wantSuccess("op", command)
 			a.wantMarked(true)
-			second.isRefused("op", "log create")
+			second.wantRefused("op", "log create")
 		}
 		stillOwned("log create")
 		for _, party := range first.parties() {
@@ -139,12 +139,12 @@ func TestOwnershipSurvives(t *testing.T) {
 		stillOwned("log create --quota 0.5")
 
 		a.must(a.js.DeleteStream(t.Context(), first.log))
-		second.isRefused("op", "log create")
+		second.wantRefused("op", "log create")
 		stillOwned("log create")
 		a.must(jet.Retake(t.Context(), a.nc, jet.LogConfig{Name: first.log}, "a"))
-		second.isRefused("op", "log create")
+		second.wantRefused("op", "log create")
 
-		first.succeeds("op", "log backup --out DIR/backups")
+		first.wantSuccess("op", "log backup --out DIR/backups")
 		a.loseStreams()
 		stillOwned("log restore --from DIR/backups")
 
@@ -156,7 +156,7 @@ func TestOwnershipSurvives(t *testing.T) {
 		}
 		first.publishKeys()
 		if !invited { // nothing links the new consortium file to the log
-			first.isRefused("op", "log create")
+			first.wantRefused("op", "log create")
 			stillOwned("log create --earlier DIR/earlier")
 		}
 		stillOwned("log create")
@@ -170,7 +170,7 @@ func TestLogOfTwoOwnersIsKept(t *testing.T) {
 		for banks, session := range map[string]string{"a b c": "run-try2", "w x y z": "run"} {
 			a := newAccount(t)
 			first, second := a.newTenant(invited, "a b c", nil), a.newTenant(invited, banks, nil)
-			first.succeeds("op", "log create")
+			first.wantSuccess("op", "log create")
 			a.unmark()
 			current := strings.Replace(first.log, first.month, dates.Month(time.Now()), 1)
 			for _, name := range []string{first.log, current} {
@@ -179,16 +179,16 @@ func TestLogOfTwoOwnersIsKept(t *testing.T) {
 			first.beginSession("run")
 			second.beginSession(session)
 			before := a.state()[first.log]
-			first.succeeds("op", "log backup --out DIR/backups")
-			second.succeeds("op", "log create")
+			first.wantSuccess("op", "log backup --out DIR/backups")
+			second.wantSuccess("op", "log create")
 			if invited {
-				second.isRefused("op", forgetAll())
+				second.wantRefused("op", forgetAll())
 			}
 			second.rename()
 			for _, bank := range second.banks {
-				second.succeeds(bank, "log retire "+second.log)
+				second.wantSuccess(bank, "log retire "+second.log)
 			}
-			second.isRefused("op", "log retire "+second.log)
+			second.wantRefused("op", "log retire "+second.log)
 			if after := a.state()[first.log]; after != before {
 				t.Errorf("the log has changed from %s to %s", before, after)
 			}
@@ -203,15 +203,15 @@ func TestBackupOfAnotherOwner(t *testing.T) {
 		for _, marked := range []bool{true, false} {
 			a := newAccount(t)
 			first, second := a.newTenant(invited, "a b c", nil), a.newTenant(invited, "a b c", nil)
-			first.succeeds("op", "log create")
+			first.wantSuccess("op", "log create")
 			if !marked {
 				first.beginSession("run")
 				a.unmark()
 			}
-			first.succeeds("op", "log backup --out DIR/backups")
+			first.wantSuccess("op", "log backup --out DIR/backups")
 			a.loseStreams()
-			second.isRefused("op", "log restore --from "+first.path("backups"))
-			first.succeeds("op", "log restore --from DIR/backups")
+			second.wantRefused("op", "log restore --from "+first.path("backups"))
+			first.wantSuccess("op", "log restore --from DIR/backups")
 			a.wantMarked(true)
 		}
 	})
@@ -223,42 +223,42 @@ func TestRenamingTheDefaultLog(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)
 	first, second := a.newTenant(false, "a b c", nil), a.newTenant(true, "x y z", nil)
-	first.succeeds("op", "log create")
+	first.wantSuccess("op", "log create")
 	first.beginSession("run")
 	a.must(os.Remove(second.path("consortium")))
 	second.amend(config.Amendment{Consortium: second.keys(), Servers: []string{a.url}, SharedAccount: new(true),
 		Session: second.path("template.yaml")})
-	second.isRefused("op", "log create")
+	second.wantRefused("op", "log create")
 	before := a.state()
 	second.rename()
 	for _, command := range []string{"log check", "log backup --out DIR/backups", "doctor", "status", forgetAll()} {
-		second.succeeds("op", command)
+		second.wantSuccess("op", command)
 	}
 	for _, command := range []string{"status", "audit sessions", "forget --yes --before " + second.month} {
-		second.succeeds("x", command)
+		second.wantSuccess("x", command)
 	}
 	if !maps.Equal(before, a.state()) {
 		t.Error("the other consortium's log has changed")
 	}
 }
 
-func TestNoBankIsNoConsent(t *testing.T) {
+func TestConsentIsRequiredAfterAllBanksAreReplaced(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)
 	c := a.newTenant(true, "a b c", nil)
-	c.succeeds("op", "log create")
+	c.wantSuccess("op", "log create")
 	c.banks = []string{"x", "y", "z"}
 	for _, bank := range c.banks {
 		c.newIdentity(bank)
 	}
 	c.publishKeys()
 	c.configure("")
-	c.succeeds("op", "log create")
-	if got := c.as("op", forgetAll()); got.Status != cli.StatusFailed || a.state()[c.log] == "" {
+	c.wantSuccess("op", "log create")
+	if got := c.runAs("op", forgetAll()); got.Status != cli.StatusFailed || a.state()[c.log] == "" {
 		t.Fatalf("%+v", got)
 	}
 	for _, party := range slices.Backward(c.parties()) {
-		c.succeeds(party, "log retire "+c.log)
+		c.wantSuccess(party, "log retire "+c.log)
 	}
 	if a.state()[c.log] != "" {
 		t.Error("the log has survived the consent of the present members")

@@ -22,7 +22,7 @@ import (
 )
 
 // monthlyLogs is a test consortium with one log per month, starting two months ago.
-type periods struct {
+type monthlyLogs struct {
 	folder
 	site       *testbed.Site
 	sessions   *testbed.Sessions
@@ -31,8 +31,8 @@ type periods struct {
 	month, log string // the first month and its log
 }
 
-func newPeriods(t *testing.T) *periods {
-	p := &periods{folder: folder{t, t.TempDir()}, sessions: testbed.NewSessions(t)}
+func newMonthlyLogs(t *testing.T) *monthlyLogs {
+	p := &monthlyLogs{folder: folder{t, t.TempDir()}, sessions: testbed.NewSessions(t)}
 	p.site = testbed.NewSiteIn(t, p.dir).Start(false)
 	now := time.Now().UTC()
 	p.month = now.AddDate(0, -2, 1-now.Day()).Format("2006-01")
@@ -42,11 +42,11 @@ func newPeriods(t *testing.T) *periods {
 	for name := range p.site.IDs {
 		p.site.Configure(name, "consortium:", "invitation: invitation.txt")
 	}
-	p.operate(cli.StatusOK, "create", "--quota=2")
+	p.runLogCommand(cli.StatusOK, "create", "--quota=2")
 	return p
 }
 
-func (p *periods) amend(a config.Amendment) {
+func (p *monthlyLogs) amend(a config.Amendment) {
 	var err error
 	p.invitation, err = p.invitation.Amend(a)
 	p.must(err)
@@ -71,7 +71,7 @@ func (r logsReport) of(log string) logsReport {
 	return logsReport{}
 }
 
-func (p *periods) operate(status int, args ...string) (r logsReport) {
+func (p *monthlyLogs) runLogCommand(status int, args ...string) (r logsReport) {
 	p.t.Helper()
 	got := p.run(slices.Concat([]string{"log"}, args, []string{"--config=oscar.yaml", "--json"})...)
 	if json.Unmarshal([]byte(got.Stdout), &r) != nil || got.Status != status {
@@ -82,7 +82,7 @@ func (p *periods) operate(status int, args ...string) (r logsReport) {
 
 // announceDone makes the named banks announce that the first month is done. The first call also
 // publishes the initial rounds of that month's session.
-func (p *periods) claimResults(names ...string) {
+func (p *monthlyLogs) announceDone(names ...string) {
 	s := p.sessions
 	terms := s.Terms(p.invitation, p.month)
 	if p.published == 0 {
@@ -93,7 +93,7 @@ func (p *periods) claimResults(names ...string) {
 	for _, subject := range s.Log.Order[p.published:] {
 		slot, err := schema.ParseSubject(subject)
 		p.must(err)
-		party, id := p.partyOf(slot.From)
+		party, id := p.loadParty(slot.From)
 		log, done, err := client.Dial(p.t.Context(), party.OnLog(p.log), id, zerolog.Nop())
 		p.must(err)
 		p.must(log.Append(p.t.Context(), subject, s.Log.Records[subject]))
@@ -106,47 +106,47 @@ func (p *periods) claimResults(names ...string) {
 	p.published = len(s.Log.Order)
 }
 
-func (p *periods) stored() map[string]jet.Stored {
+func (p *monthlyLogs) stored() map[string]jet.Stored {
 	logs, err := p.openAs("oscar").Logs(p.t.Context())
 	p.must(err)
 	return logs
 }
 
 // wantQuota checks that alice's quota on log is want, in units of 100 MB, rounded down.
-func (p *periods) wantQuota(log string, want int64) {
+func (p *monthlyLogs) wantQuota(log string, want int64) {
 	p.t.Helper()
 	if got := p.stored()[log].Stream(jet.PartsStream(log, "alice")).Quota; got <= 0 || got/1e8 != want {
 		p.t.Errorf("%s has the quota %d, want %d × 100 MB", log, got, want)
 	}
 }
 
-func (p *periods) delete(log string) {
+func (p *monthlyLogs) delete(log string) {
 	p.site.AsOperator(func(nc *jet.Conn, _ jet.LogConfig) error {
 		_, err := jet.Delete(p.t.Context(), nc, log)
 		return err
 	})
 }
 
-func (p *periods) retire(log string) {
-	operator, _ := p.partyOf("oscar")
+func (p *monthlyLogs) retire(log string) {
+	operator, _ := p.loadParty("oscar")
 	p.must(os.MkdirAll(filepath.Dir(operator.HeadsFile(log)), 0o700))
 	p.write(operator.HeadsFile(log), "")
 	p.delete(log)
 }
 
-func TestWatchKeepsThePeriods(t *testing.T) {
+func TestWatchMaintainsMonthlyLogs(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
-	p.claimResults("alice")
-	watch := p.speak("log", "watch", "--config=oscar.yaml")
-	watch.until("Watching the log.")
+	p := newMonthlyLogs(t)
+	p.announceDone("alice")
+	watch := p.startCommand("log", "watch", "--config=oscar.yaml")
+	watch.waitFor("Watching the log.")
 	p.wantQuota(p.log, 20) // unchanged, since a single bank's announcement could be false
-	p.claimResults("bob", "charlie")
-	watch.until(p.log + " is finished")
+	p.announceDone("bob", "charlie")
+	watch.waitFor(p.log + " is finished")
 	p.wantQuota(p.log, 0)
 
 	p.amend(config.Amendment{Repeat: p.month})
-	watch.until("Corrected the log " + p.log)
+	watch.waitFor("Corrected the log " + p.log)
 	p.wantQuota(p.log, 20)
 	for flag, want := range map[string]string{
 		"--all":                    `"session":"run-` + p.month + `-2"`,
@@ -158,12 +158,12 @@ func TestWatchKeepsThePeriods(t *testing.T) {
 		}
 	}
 
-	operator, _ := p.partyOf("oscar")
+	operator, _ := p.loadParty("oscar")
 	p.retire(p.log)
 	p.delete(operator.Log)
-	watch.until(operator.Log + ": cannot check the whole log")
+	watch.waitFor(operator.Log + ": cannot check the whole log")
 	p.amend(config.Amendment{From: "2200-01", Log: "NEXT"})
-	watch.until("Created the log NEXT")
+	watch.waitFor("Created the log NEXT")
 	p.wantQuota("NEXT", 20)
 	if logs := p.stored(); logs[p.log].Streams != nil || logs[operator.Log].Streams != nil {
 		t.Error("a retired or lost log was created again")
@@ -175,21 +175,21 @@ func TestWatchKeepsThePeriods(t *testing.T) {
 	}
 }
 
-func TestBackupsOfThePeriods(t *testing.T) {
+func TestBackupsOfMonthlyLogs(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	backup := func(want string) logsReport {
 		t.Helper()
-		r := p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=2")
+		r := p.runLogCommand(cli.StatusOK, "backup", "--out=backups", "--keep=2")
 		if got := r.of(p.log).Result; got != want || r.Result != "saved" {
 			t.Fatalf("want %q: %+v", want, r)
 		}
 		return r
 	}
-	p.claimResults("alice", "bob", "charlie")
-	p.operate(cli.StatusOK, "create")
+	p.announceDone("alice", "bob", "charlie")
+	p.runLogCommand(cli.StatusOK, "create")
 	backup("saved")
-	p.claimResults("alice") // adds a record to the finished log
+	p.announceDone("alice") // adds a record to the finished log
 	backup("saved")
 	saved := backup("unchanged")
 	if copies, _ := filepath.Glob(p.path("backups/" + p.log + "-*")); len(copies) != 1 {
@@ -197,17 +197,17 @@ func TestBackupsOfThePeriods(t *testing.T) {
 	}
 	rotten := saved.of(p.log).Backup
 	p.write(filepath.Join(rotten, jet.PartsStream(p.log, "bob")+".snapshot"), "rot")
-	if r := p.operate(cli.StatusOK, "backup", "--out=backups"); r.of(p.log).Result != "saved" {
+	if r := p.runLogCommand(cli.StatusOK, "backup", "--out=backups"); r.of(p.log).Result != "saved" {
 		t.Errorf("after damage to the only backup: %+v", r)
 	}
 	p.must(os.RemoveAll(rotten))
 
 	p.retire("RISK") // this name is a prefix of the other logs' names
 	p.delete(saved.Log)
-	if r := p.operate(cli.StatusFailed, "check"); !slices.Contains(r.Missing, saved.Log) {
+	if r := p.runLogCommand(cli.StatusFailed, "check"); !slices.Contains(r.Missing, saved.Log) {
 		t.Errorf("check: %+v", r)
 	}
-	r := p.operate(cli.StatusFailed, "backup", "--out=backups")
+	r := p.runLogCommand(cli.StatusFailed, "backup", "--out=backups")
 	if r.of(p.log).Result != "unchanged" || len(r.Orphans) != 3 {
 		t.Errorf("backup: %+v", r)
 	}
@@ -215,27 +215,27 @@ func TestBackupsOfThePeriods(t *testing.T) {
 	for log := range p.stored() {
 		p.delete(log)
 	}
-	p.operate(cli.StatusOK, "create") // creates empty logs with the default quota
+	p.runLogCommand(cli.StatusOK, "create") // creates empty logs with the default quota
 	current, _ := filepath.Glob(p.path("backups/" + saved.Log + "-*"))
 	for _, folder := range current {
 		p.must(os.RemoveAll(folder))
 	}
-	p.operate(cli.StatusFailed, "restore", "--from="+saved.of("RISK").Backup)
+	p.runLogCommand(cli.StatusFailed, "restore", "--from="+saved.of("RISK").Backup)
 	for _, want := range []string{"restored", "found"} {
-		r := p.operate(cli.StatusOK, "restore", "--from=backups")
+		r := p.runLogCommand(cli.StatusOK, "restore", "--from=backups")
 		if r.of(p.log).Result != want || r.of("RISK").Result != "" || !slices.Equal(r.NoBackup, []string{saved.Log}) {
 			t.Errorf("want %s: %+v", want, r)
 		}
 	}
 	p.wantQuota(p.log, 0)
 	p.wantQuota(saved.Log, 20)
-	p.operate(cli.StatusOK, "check", "--from=backups")
+	p.runLogCommand(cli.StatusOK, "check", "--from=backups")
 }
 
-func TestAllLeftOutBackupsAreNamed(t *testing.T) {
+func TestAllSkippedBackupsAreListed(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	backup := p.backUp("backups")
 	others := []string{"OTHER-2020-01", "OTHER-2020-02", "OTHER-2020-03", "OTHER-2020-04"}
 	for _, log := range others {
@@ -249,19 +249,19 @@ func TestAllLeftOutBackupsAreNamed(t *testing.T) {
 func TestWatchOfEmptyServersWarnsOnce(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	for log := range p.stored() {
 		p.delete(log)
 	}
-	said := p.speak("log", "watch", "--config=oscar.yaml").until("Watching the log.")
+	said := p.startCommand("log", "watch", "--config=oscar.yaml").waitFor("Watching the log.")
 	if strings.Count(said, "log restore") != 1 {
 		t.Error(said)
 	}
 }
 
-func TestDoctorOfThePeriods(t *testing.T) {
+func TestDoctorChecksMonthlyLogs(t *testing.T) {
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	last := "RISK-" + dates.AddMonths(p.month, 1)
 	want := func(name, log, verdict string) {
 		t.Helper()
@@ -294,7 +294,7 @@ func TestDoctorOfThePeriods(t *testing.T) {
 func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	if got := p.mustRun("log", "create", "-v", "--config=oscar.yaml"); !strings.Contains(got, "until "+p.month) {
 		t.Error(got)
 	}
@@ -305,7 +305,7 @@ func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
 func TestStatusOfManyLogs(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	p := newPeriods(t)
+	p := newMonthlyLogs(t)
 	first := dates.AddMonths(p.month, -24)
 	p.amend(config.Amendment{From: first, Log: "RISK-MONTH"})
 	p.site.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {

@@ -13,7 +13,7 @@ import (
 )
 
 // issueCertificates writes a new CA certificate and server key pair, issued at begin.
-func (s folder) certify(begin time.Time) {
+func (s folder) issueCertificates(begin time.Time) {
 	t := s.t
 	t.Helper()
 	ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, begin)
@@ -30,17 +30,17 @@ func (s folder) certify(begin time.Time) {
 // On SIGHUP the server loads its new certificate, and parties stay connected. An expired
 // certificate is rejected at startup and on reload; a failed reload leaves the server running. The
 // test is not parallel because it signals its own process.
-func TestRenewal(t *testing.T) {
+func TestCertificateRenewal(t *testing.T) {
 	s := newConsortium(t, 1)
 	expired := time.Now().AddDate(-2, 0, 0)
-	s.certify(expired)
+	s.issueCertificates(expired)
 	if got := s.run("server", "--config=servers/nats-1.conf"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "unusable certificate: it expired at ") {
 		t.Errorf("a server with an expired certificate: %+v", got)
 	}
-	s.certify(time.Now().AddDate(-1, 0, 10))
-	server := s.speak("server", "--config=servers/nats-1.conf")
-	server.until("warning: the certificate for clients: it expires at ")
-	server.until("Ready on ")
+	s.issueCertificates(time.Now().AddDate(-1, 0, 10))
+	server := s.startCommand("server", "--config=servers/nats-1.conf")
+	server.waitFor("warning: the certificate for clients: it expires at ")
+	server.waitFor("Ready on ")
 	s.mustRun("log", "create", "--config=operator.yaml")
 	alice := s.openAs("alice")
 	self, err := os.FindProcess(os.Getpid())
@@ -58,9 +58,9 @@ func TestRenewal(t *testing.T) {
 		}
 	}
 
-	s.certify(time.Now())
+	s.issueCertificates(time.Now())
 	hangup()
-	server.until("Reloaded " + s.path("servers/nats-1.conf") + " and the certificates.")
+	server.waitFor("Reloaded " + s.path("servers/nats-1.conf") + " and the certificates.")
 	write(0)
 	s.openAs("alice") // this connection trusts only the new CA
 	authority, err := os.ReadFile(s.path("servers/ca.pem"))
@@ -68,9 +68,9 @@ func TestRenewal(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s.certify(expired)
+	s.issueCertificates(expired)
 	hangup()
-	server.until("reload failed, keeping the previous configuration: " + s.path("servers/nats-1.conf") +
+	server.waitFor("reload failed, keeping the previous configuration: " + s.path("servers/nats-1.conf") +
 		": the certificate for clients: unusable certificate: it expired at ")
 	s.write("servers/ca.pem", string(authority))
 	write(1)

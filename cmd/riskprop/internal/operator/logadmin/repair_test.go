@@ -16,7 +16,7 @@ import (
 
 // corrupt restarts the server after flipping a bit in the first record of stream whose subject
 // contains subject.
-func (s *lossSite) corrupt(stream, subject string) {
+func (s *logSite) corrupt(stream, subject string) {
 	s.restart(func() {
 		s.edit(stream+"/msgs/1.blk", func(text string) string {
 			at := strings.Index(text, subject)
@@ -40,7 +40,7 @@ func wantInOrder(t *testing.T, text string, patterns ...string) {
 
 func TestRepairKeepsNewerSessions(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.corrupt("RISK-PARTS-bob", ".alice.bob.")
 	for _, got := range []clitest.Outcome{s.log(cli.StatusFailed, "backup", "--out=backups", "--keep=1"), s.log(cli.StatusEnded, "check")} {
 		wantInOrder(t, got.Stderr, `message \d+ of RISK-PARTS-bob`, "audit export", "key export", "log restore")
@@ -58,7 +58,7 @@ func TestRepairKeepsNewerSessions(t *testing.T) {
 func TestRepairReplacesProbes(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	records := s.Records()
 	for subject, status := range map[string]int{
 		"risk.note-0123456789ab.keygen.0.all.alice.head": cli.StatusOK,
@@ -80,18 +80,18 @@ func TestRepairReplacesProbes(t *testing.T) {
 
 func TestRepairAdviceOfWatch(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.corrupt("RISK", ".all.bob.head")
-	watch := s.speak("log", "watch", "--config=oscar.yaml")
-	watch.until("cannot read message")
-	watch.until("log check")
+	watch := s.startCommand("log", "watch", "--config=oscar.yaml")
+	watch.waitFor("cannot read message")
+	watch.waitFor("log check")
 }
 
 // Like a party, "audit sessions" and "status" report a gap in the log while they are still
 // retrying.
-func TestReadersNameAGap(t *testing.T) {
+func TestReadersReportGapWhileRetrying(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.corrupt("RISK", ".all.bob.head")
 	s.Configure("audrey")
 	s.Configure("alice")
@@ -102,7 +102,7 @@ func TestReadersNameAGap(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			out := &testbed.Trigger{Text: "waiting for", Do: func() error { cancel(); return nil }}
-			if cli.Run(ctx, s.in(strings.Fields(command)...), out, io.Discard); ctx.Err() == nil {
+			if cli.Run(ctx, s.resolveArgs(strings.Fields(command)...), out, io.Discard); ctx.Err() == nil {
 				t.Errorf("%s was silent until it gave up", command)
 			}
 		})

@@ -20,7 +20,7 @@ import (
 
 // TestServerAndLogSetup sets up a server and a log through the CLI, and uses the log as a member.
 // It is not parallel because it checks the process's memory limit.
-func TestServerAndStream(t *testing.T) {
+func TestServerAndLogSetup(t *testing.T) {
 	s := newConsortium(t, 1)
 	if got := s.run("log", "create", "--config=operator.yaml", "--patience=1s"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "cannot reach the server") {
 		t.Errorf("stream without a server: %+v", got)
@@ -82,7 +82,7 @@ func TestThreeServers(t *testing.T) {
 	if created.Status != cli.StatusOK || !strings.Contains(created.Stdout, "on 3 servers") {
 		t.Errorf("%+v", created)
 	}
-	s.withoutReplicas("alice")
+	s.dropConsumerReplicas("alice")
 	const single = "the log is on a single server of the cluster"
 	if got := s.run("doctor", "--config=alice.yaml"); !strings.Contains(got.Stdout, single) {
 		t.Errorf("doctor of a log without replicas: %+v", got)
@@ -104,10 +104,10 @@ func TestThreeServers(t *testing.T) {
 }
 
 // dropConsumerReplicas recreates the named member's consumer with a single replica.
-func (s folder) withoutReplicas(name string) {
+func (s folder) dropConsumerReplicas(name string) {
 	t := s.t
 	t.Helper()
-	p, id := s.partyOf("operator")
+	p, id := s.loadParty("operator")
 	credentials, err := client.Credentials(p, id)
 	if err != nil {
 		t.Fatal(err)

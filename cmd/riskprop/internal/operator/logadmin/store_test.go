@@ -19,16 +19,16 @@ import (
 const storedStreams = "store/jetstream/RISKPROP/streams/"
 
 // restart stops the server, calls whileStopped, and starts the server again.
-func (s *lossSite) restart(meanwhile func()) {
+func (s *logSite) restart(whileStopped func()) {
 	s.Server.Shutdown()
-	meanwhile()
+	whileStopped()
 	s.Start(false)
 	s.Configure("oscar")
 	s.Configure("alice")
 }
 
 // edit applies change to the contents of file, whose path is relative to storedStreams.
-func (s *lossSite) edit(file string, change func(string) string) {
+func (s *logSite) edit(file string, change func(string) string) {
 	text, err := os.ReadFile(s.path(storedStreams + file))
 	s.must(err)
 	changed := change(string(text))
@@ -41,7 +41,7 @@ func (s *lossSite) edit(file string, change func(string) string) {
 func TestRepairSurvivesRestart(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.mustRun("doctor", "--config=alice.yaml") // makes the server store state for alice's consumer
 	flip := strings.NewReplacer(`"Created":"2`, `"Created":"3`).Replace
 	zero := func(string) string { return strings.Repeat("\x00", 40) }
@@ -80,7 +80,7 @@ func TestRepairSurvivesRestart(t *testing.T) {
 // deletes the stream's files.
 func TestRepairOnAFullDisk(t *testing.T) {
 	t.Parallel()
-	s := newLossSite(t)
+	s := newBackedUpSite(t)
 	s.lose(storedStreams + "RISK-PARTS-alice/meta.inf")
 	full := []string{storedStreams + "RISK-PARTS-alice/meta.inf.tmp", storedStreams + "RISK/meta.inf.tmp"}
 	for _, file := range full {
@@ -108,8 +108,8 @@ func TestServerRefusesWrites(t *testing.T) {
 	s.restart(func() {}) // closes the server's message block files
 	monitor := fmt.Sprint("http://127.0.0.1:", port)
 	s.Configure("oscar", "monitor: ["+monitor+"]", fmt.Sprint("metrics: 127.0.0.1:", port+1))
-	watch := s.speak("log", "watch", "--config=oscar.yaml")
-	watch.until("Watching")
+	watch := s.startCommand("log", "watch", "--config=oscar.yaml")
+	watch.waitFor("Watching")
 	s.mustRun("doctor", "--config=oscar.yaml")
 
 	block := s.path(storedStreams + "RISK-PARTS-alice/msgs/1.blk")
@@ -119,7 +119,7 @@ func TestServerRefusesWrites(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	party := &testbed.Trigger{Text: "no answer", Do: func() error { cancel(); return nil }}
-	cli.Run(ctx, s.in("party", "--config=alice.yaml", "--session=keys.yaml"), party, io.Discard)
+	cli.Run(ctx, s.resolveArgs("party", "--config=alice.yaml", "--session=keys.yaml"), party, io.Discard)
 	wantInOrder(t, party.Seen.String(), "nats-1", "disk")
 
 	for name, check := range map[string]string{"oscar": "writes", "alice": "publish"} {
@@ -137,7 +137,7 @@ func TestServerRefusesWrites(t *testing.T) {
 		}
 	}
 
-	watch.until("no space left on device")
+	watch.waitFor("no space left on device")
 	answer, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/metrics", port+1))
 	s.must(err)
 	defer answer.Body.Close()

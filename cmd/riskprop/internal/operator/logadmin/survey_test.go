@@ -7,6 +7,6 @@ import (
 )
 
 // The operator's Prometheus alerts and dashboard refer only to metrics that exist.
-func TestSeriesOfTheOperator(t *testing.T) {
+func TestOperatorMetricsExist(t *testing.T) {
 	metricstest.Compare(t, "operator", registryOf(newWatcher(nil), newHealthScan()))
 }

@@ -193,7 +193,7 @@ func (c *tenant) rename() {
 		c.amend(config.Amendment{From: c.month, Log: "TEST-MONTH"})
 	}
 	c.configure("TEST")
-	c.succeeds("op", "log create")
+	c.wantSuccess("op", "log create")
 }
 
 // beginSession publishes a signed first head for each bank. Like release 0.5.0, it does not check
@@ -202,7 +202,7 @@ func (c *tenant) beginSession(session string) {
 	consortium, err := config.Load(c.path("consortium"), config.ParseConsortium)
 	c.must(err)
 	for _, name := range c.banks {
-		_, id := c.partyOf(name)
+		_, id := c.loadParty(name)
 		slot, data, err := client.Note(id, consortium.Roster(), session, "begun")
 		c.must(err)
 		_, err = c.account.js.Publish(c.t.Context(), jet.HeadsPrefix+c.log+"."+slot.Subject(), data)
@@ -212,7 +212,7 @@ func (c *tenant) beginSession(session string) {
 }
 
 // runAs runs command as party, replacing DIR with the tenant's folder.
-func (c *tenant) as(party, command string) clitest.Outcome {
+func (c *tenant) runAs(party, command string) clitest.Outcome {
 	args := strings.Fields(command)
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "DIR", c.dir)
@@ -220,19 +220,19 @@ func (c *tenant) as(party, command string) clitest.Outcome {
 	return clitest.Run(c.t, append(args, "-c", c.path(party+".yaml"))...)
 }
 
-func (c *tenant) succeeds(party, command string) {
+func (c *tenant) wantSuccess(party, command string) {
 	c.t.Helper()
-	if got := c.as(party, command); got.Status != cli.StatusOK {
+	if got := c.runAs(party, command); got.Status != cli.StatusOK {
 		c.t.Fatalf("%s, %s: %+v", party, command, got)
 	}
 }
 
 // wantRefused checks that command fails with a log ownership error and leaves the streams
 // unchanged.
-func (c *tenant) isRefused(party, command string) {
+func (c *tenant) wantRefused(party, command string) {
 	c.t.Helper()
 	before := c.account.state()
-	got := c.as(party, command)
+	got := c.runAs(party, command)
 	if got.Status != cli.StatusFailed || !strings.Contains(got.Stdout+got.Stderr, "#several-consortia") {
 		c.t.Errorf("%s, %s: %+v", party, command, got)
 	}

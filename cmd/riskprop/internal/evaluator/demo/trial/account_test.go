@@ -255,7 +255,7 @@ func TestTeardownRefusesAnotherOwner(t *testing.T) {
 	}
 }
 
-func TestTeardownEndsTheWait(t *testing.T) {
+func TestTeardownUnblocksTail(t *testing.T) {
 	serve(t)
 	mustSetUp(t)
 	log := open(t, "alice")
