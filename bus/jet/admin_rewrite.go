@@ -12,9 +12,9 @@ import (
 	"riskprop/bus"
 )
 
-// WriteCommon writes a snapshot of log's common stream containing heads, preserving their order and
-// timestamps. Restoring such a snapshot is the only way to control the order, since a live stream
-// stores heads as they arrive.
+// WriteCommon writes to w a snapshot of log's common stream that contains the given heads, in order
+// and with their timestamps. Restoring such a snapshot is the only way to choose the order, since a
+// live stream stores heads as they arrive.
 func WriteCommon(w io.Writer, log string, heads []bus.Record) error {
 	out := s2.NewWriter(w)
 	entries := archive.NewWriter(out)

@@ -10,8 +10,8 @@ import (
 // formerQuotaKey is the stream metadata key under which Shrink saves the original quota.
 const formerQuotaKey = "riskprop.quota"
 
-// shrinkHeadroom is the number of bytes left free in a member's shrunk stream, enough for a few
-// thousand events.
+// shrinkHeadroom is the number of bytes that Shrink leaves free in a member's stream, enough for a
+// few thousand small records.
 const shrinkHeadroom = 2 << 20
 
 // formerQuota returns the quota that a stream had before Shrink, or 0 if it is not shrunk.
@@ -20,9 +20,10 @@ func formerQuota(metadata map[string]string) int64 {
 	return max(0, quota)
 }
 
-// Shrink lowers the quotas of a log's streams to slightly above their current size, since the
-// servers reserve each quota in full. It skips streams that are already shrunk or have no quota.
-// Calling [Prepare] with a non-zero Quota undoes it. Only the operator can call Shrink.
+// Shrink releases unused storage, since the servers reserve each stream's quota in full. It lowers
+// the quotas of the given streams to their current size plus some headroom, and skips streams that
+// are already shrunk or have no quota. Calling [Prepare] with a non-zero Quota undoes it. Only the
+// operator can call Shrink.
 //
 // Concurrent writes are safe: under DiscardNew, a server does not delete messages to meet a lower
 // limit.
@@ -59,7 +60,8 @@ func (o *operator) shrink(ctx context.Context, info *jetstream.StreamInfo) error
 	}
 	config.Metadata[formerQuotaKey] = strconv.FormatInt(config.MaxBytes, 10)
 	headroom := int64(shrinkHeadroom)
-	// After a restore, the stream may copy all heads from its sources again.
+	// Leave space for duplicates: after a restore, this stream may copy all heads from its source
+	// streams again.
 	if sources := int64(len(config.Sources)); sources > 0 {
 		headroom = headroom*commonShare*sources + int64(info.State.Bytes)
 	}

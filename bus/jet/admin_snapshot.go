@@ -37,10 +37,10 @@ type Contents struct {
 	Bytes    int64 // total size of the message payloads
 }
 
-// ReadSnapshot reads an entire snapshot of one of a log's streams. If each is not nil, it is called
-// for every record; messages that fail [bus.CheckRecord] are skipped. A record's Data is valid only
-// until each returns. The error wraps [ErrSnapshot] if the snapshot is damaged, has a gap, or
-// belongs to another stream.
+// ReadSnapshot reads an entire snapshot of one of a log's streams. The optional callback each
+// receives every record that passes [bus.CheckRecord]. A record's Data is valid only until the
+// callback returns. The error wraps [ErrSnapshot] if the snapshot is damaged, is missing a message,
+// or belongs to another stream.
 func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) (Contents, error) {
 	in := bufio.NewReader(s2.NewReader(r))
 	s := &snapshotReader{in: in, entries: archive.NewReader(in), log: log, stream: stream}
@@ -68,7 +68,7 @@ func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) 
 type snapshotReader struct {
 	Contents
 	in          *bufio.Reader
-	entries     *archive.Reader // wraps the buffered reader above
+	entries     *archive.Reader // decodes archive entries from the buffered input
 	log, stream string
 	last        uint64 // expected sequence number of the last message
 	buffer      []byte
@@ -154,8 +154,9 @@ func (s *snapshotReader) read(e *archive.Header) ([]byte, error) {
 	return s.buffer, nil
 }
 
-// cause returns the underlying reader's error, if any, in place of err, because package archive
-// does not distinguish read errors. It converts io.EOF to io.ErrUnexpectedEOF.
+// cause returns the reason for err, a failure to read the archive. It prefers the underlying
+// reader's error, if any, because package archive does not distinguish I/O errors from malformed
+// data. It converts io.EOF to io.ErrUnexpectedEOF.
 func (s *snapshotReader) cause(err error) error {
 	_, failed := s.in.Peek(1)
 	if err = cmp.Or(failed, err); errors.Is(err, io.EOF) {
@@ -164,8 +165,8 @@ func (s *snapshotReader) cause(err error) error {
 	return err
 }
 
-// recordSubject converts the NATS subject of a message in stream to its record subject. It also
-// reports whether the subject is valid for that stream.
+// recordSubject converts a message's NATS subject to a [bus.Record] subject by removing the prefix
+// and the log name. It also reports whether the subject belongs in the given stream.
 func recordSubject(log, stream, subject string) (record string, ok bool) {
 	prefix, filter := HeadsPrefix, bus.Heads
 	if member, ok := strings.CutPrefix(stream, HeadsStream(log, "")); ok {

@@ -5,9 +5,9 @@ import (
 	"syscall"
 )
 
-// explainStorage adds the size of the log to err if the servers refused a stream for lack of
-// storage. The result then wraps syscall.ENOSPC, and its remedy ends with alternative. A server does
-// not tell its clients how much storage is available.
+// explainStorage adds the log's storage requirement to err if the servers refused a stream for lack
+// of space. It cannot report the available space, which servers do not tell their clients. The new
+// error wraps syscall.ENOSPC, and the string alternative is appended to its remedy.
 func (o *operator) explainStorage(err error, alternative string) error {
 	const mb = 1_000_000
 	parts, heads := max(0, o.partsConfig("").MaxBytes), max(0, o.headsConfig("").MaxBytes)

@@ -27,18 +27,18 @@ type LogConfig struct {
 	Name     string   // log name; must be a single subject token
 	Members  []string // member names; each member writes to its own streams
 	Auditors []string // auditor names; auditors have read-only access
-	Quota    int64    // byte limit on each member's parts; if 0, existing streams keep their limit
+	Quota    int64    // byte limit on each member's parts stream; 0 keeps existing limits
 	NewQuota int64    // byte limit for new parts streams if Quota is 0; 0 means unlimited
 	Previous Stored   // optional earlier log whose server placement a new log inherits
-	Owner    *Owner   // recorded on new streams; may be nil
-	Borrowed bool     // see Config.Borrowed
+	Owner    *Owner   // owning consortium, recorded in the metadata of new streams; may be nil
+	Borrowed bool     // the connection belongs to the application; see Config.Borrowed
 
-	// RetryFor is how long to retry, because a cluster may not answer while it starts. The default
-	// is 30 seconds.
+	// RetryFor is how long to retry a request after temporary failures, for example while a cluster
+	// starts. The default is 30 seconds.
 	RetryFor time.Duration
 }
 
-// Validate returns an error that wraps bus.ErrInvalid if a field is out of range.
+// Validate returns an error that wraps bus.ErrInvalid if a name is invalid or a limit is negative.
 func (c LogConfig) Validate() error {
 	if err := checkToken("stream", c.Name); err != nil {
 		return err
@@ -69,20 +69,23 @@ type StreamState struct {
 	Name     string
 	Member   string // member whose records the stream holds; empty for the common stream
 	Replicas int
-	Behind   int    // number of replicas that have not caught up and so cannot take over
+	// Behind is the number of replicas that lag behind the leader and so cannot take over. For the
+	// common stream, Check reports the highest count among the stream and its readers' consumers.
+	Behind   int
 	Leader   string // name of the server that leads the stream; empty without a cluster
 	Messages uint64
 	Bytes    uint64 // size on each replica's disk
 	Quota    int64  // upper limit on Bytes, or -1 if unlimited
 
 	Created time.Time
-	First   time.Time // when the first message was stored; before Created if it was recovered
+	First   time.Time // when the first message was stored; precedes Created in a recovered stream
 	Last    time.Time // when the last message was stored
 
 	FormerQuota int64 // the quota before Shrink; 0 unless the stream is shrunk
 }
 
-// Reserves reports whether the servers reserve storage for the stream that [Shrink] would release.
+// Reserves reports whether the stream has a quota, for which the servers reserve storage, and
+// [Shrink] has not yet been applied to it.
 func (s StreamState) Reserves() bool { return s.Quota > 0 && s.FormerQuota == 0 }
 
 // AlmostFull reports whether the stream has used at least 80% of its quota. It is false for a
@@ -115,15 +118,15 @@ func (o *operator) prepare(ctx context.Context) error {
 	if err := o.checkNames(ctx, cfg.streamNames()...); err != nil {
 		return err
 	}
-	// Rewrite the metadata first to detect a full disk, on which recreating a lost stream would
-	// delete its files.
+	// Rewrite the streams' metadata first, so that a full disk is detected early. If the disk is
+	// full, recreating a stream that the server failed to load would delete the stream's files.
 	if err := o.rewriteStreams(ctx); err != nil {
 		return err
 	}
 	var wanted []jetstream.StreamConfig
 	for _, member := range cfg.Members {
-		// Create the parts stream first, so that if the quota is refused, no heads stream is left
-		// with a reservation derived from it.
+		// Create the parts stream first. The heads quota is derived from the parts quota, so if the
+		// servers refuse the parts quota, no oversized heads stream is left behind.
 		wanted = append(wanted, o.partsConfig(member), o.headsConfig(member))
 	}
 	for _, want := range append(wanted, o.commonConfig()) {
@@ -149,7 +152,7 @@ func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) 
 	if err != nil {
 		return nil, err
 	}
-	// Other errors are ignored here because the checks below will report them.
+	// Fail early on an account limit. The checks below report other errors.
 	if err := o.once(ctx, o.readAccount, o.api("INFO")); errors.Is(err, ErrLimit) {
 		return nil, err
 	}
@@ -162,7 +165,7 @@ func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) 
 	readers := cfg.readers()
 	states, behind := make([]StreamState, len(wanted)), make([]int, len(readers))
 	errs := make([]error, len(wanted)+len(readers))
-	var running sync.WaitGroup // check concurrently, so that an outage delays Check by only one RetryFor
+	var running sync.WaitGroup // check concurrently, so that the retry periods overlap during an outage
 	for i, want := range wanted {
 		running.Go(func() {
 			errs[i] = o.retryStream(ctx, want.Name, func(ctx context.Context) error {
@@ -220,7 +223,7 @@ type operator struct {
 	want     LogConfig
 	cluster  bool
 	replicas int
-	trial    bool      // see isTrial
+	trial    bool      // the log was created by riskprop demo --setup; see isTrial
 	placeBy  time.Time // deadline for the cluster to find enough servers for a stream; zero if none
 	account  account
 	restored int64 // estimated size in bytes of the common stream after Restore
@@ -248,7 +251,8 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 	return o, err
 }
 
-// retryStream runs do, an operation on stream, and retries it after transient errors.
+// retryStream calls the function do, which operates on the named stream, and retries it after
+// transient errors.
 func (o *operator) retryStream(ctx context.Context, stream string, do func(context.Context) error) error {
 	err := o.persist(ctx, do,
 		o.api("STREAM.INFO."+stream), o.api("STREAM.CREATE."+stream), o.api("STREAM.UPDATE."+stream))
@@ -269,7 +273,8 @@ func (o *operator) advise(stream string, err error) error {
 		err, commonAdvice)
 }
 
-// retryConsumer runs do, an operation on reader's consumer, and retries it after transient errors.
+// retryConsumer calls the function do, which operates on reader's consumer, and retries it after
+// transient errors.
 func (o *operator) retryConsumer(ctx context.Context, reader string, do func(context.Context) error) error {
 	name := o.want.Name + "." + reader
 	if err := o.persist(ctx, do, o.api("CONSUMER.INFO."+name), o.api("CONSUMER.CREATE."+name)); err != nil {
@@ -309,7 +314,9 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 	if isForeign(info.Config) {
 		return nil, errForeign(want.Name)
 	}
-	if err := o.rules().checkMark(info.Config.Metadata); err != nil { // two consortia may be creating the log at once
+	// Check the stream's owner, because two consortia may be creating a log of the same name
+	// concurrently.
+	if err := o.rules().checkMark(info.Config.Metadata); err != nil {
 		return nil, err
 	}
 	if isRestoring(info.Config) {

@@ -21,8 +21,9 @@ import (
 // trialName matches the randomly generated name of a trial log.
 var trialName = regexp.MustCompile(`^TRIAL-[A-Z2-7]{6}$`)
 
-// placementTimeout is how long a trial tries to get three replicas. A new cluster refuses them until
-// its leader has heard from three servers, each of which reports at least every ten seconds.
+// placementTimeout is how long PrepareTrial waits for a cluster to accept streams with three
+// replicas. A new cluster refuses such streams until its leader has heard from three servers. Each
+// server reports at least every ten seconds.
 const placementTimeout = 15 * time.Second
 
 // errTooLarge means that a log exceeds a storage limit, so a smaller one might be accepted.
@@ -31,7 +32,7 @@ var errTooLarge = errors.New("the log is too large")
 // IsTrialName reports whether log has the form of a trial log's name.
 func IsTrialName(log string) bool { return trialName.MatchString(log) }
 
-// isTrial reports whether l is a trial log.
+// isTrial reports whether l is a trial log, as created by riskprop demo --setup.
 func (l *Log) isTrial() bool {
 	return IsTrialName(l.cfg.Stream) && l.inSharedAccount() && !l.cfg.Owner.isInvited()
 }
@@ -58,8 +59,8 @@ func PrepareTrial(ctx context.Context, nc *Conn, cfg LogConfig) (fallback string
 	return p.Cause, o.adviseTrial(ctx, o.prepare(ctx))
 }
 
-// adviseTrial adapts the remedy in a storage or account limit error to a trial, where the commands
-// for managing a consortium do not apply.
+// adviseTrial adapts the advice in a storage or account limit error for a trial, to which the
+// commands for managing a consortium do not apply. It returns other errors unchanged.
 func (o *operator) adviseTrial(ctx context.Context, err error) error {
 	p, explained := errors.AsType[*Problem](err)
 	if !explained || !(errors.Is(err, errTooLarge) || errors.Is(err, ErrLimit)) {
@@ -99,9 +100,11 @@ func (o *operator) keepTrialReplicas(ctx context.Context) error {
 }
 
 // DeleteTrial is like [Delete], but for a trial log, and works even if some streams are missing. It
-// refuses to delete another owner's log. If cfg.Owner is nil, it refuses a log that has an
-// invitation or a session other than the given one, because a real consortium may have chosen a
-// name that looks like a trial's.
+// refuses to delete another owner's log.
+//
+// A real consortium may have chosen a log name that looks like a trial name. If cfg.Owner is nil,
+// DeleteTrial therefore refuses a log that was created under an invitation or holds a session other
+// than the given one. Session IDs that start with "note-" are ignored.
 func DeleteTrial(ctx context.Context, nc *Conn, cfg LogConfig, session string) (size int64, err error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -145,8 +148,8 @@ func (o *operator) checkOnlySession(ctx context.Context, streams []*jetstream.St
 	return err
 }
 
-// checkNotTornDown returns an error if l is a trial log that no longer exists on the servers. Other
-// missing logs may yet be created or restored, so their parties keep waiting.
+// checkNotTornDown returns an error if l is a trial log that no longer exists on the servers. It
+// returns nil for a non-trial log, which may yet be created or restored.
 func (l *Log) checkNotTornDown(ctx context.Context) error {
 	if !l.isTrial() {
 		return nil

@@ -17,14 +17,16 @@ import (
 )
 
 const (
-	// scanBatch is the number of messages that one consumer scans. The operator may neither
-	// acknowledge messages nor answer flow control, so this is what bounds the data in flight.
+	// scanBatch is the maximum number of messages that one consumer scans. It bounds the data in
+	// flight, since the operator has no permission to send acknowledgements or flow control
+	// replies.
 	scanBatch = 1000
 	// maxScanConsumers limits the number of consumers created for one batch. The cluster places
 	// each on a random replica, so reaching every replica can take many tries.
 	maxScanConsumers = 50
-	// If an up-to-date replica delivers nothing for scanIdle heartbeats, sent scanBeat apart, the
-	// next message is considered lost.
+	// scanBeat is the heartbeat interval of a scan's consumer. If an up-to-date replica sends
+	// scanIdle heartbeats in a row without delivering a message, the next message is considered
+	// lost.
 	scanBeat = 250 * time.Millisecond
 	scanIdle = 20
 	// scanWait is how long to wait for replicas that are starting.
@@ -40,8 +42,9 @@ const (
 // operator can call it.
 //
 // If a replica cannot read a message, the error is a [*Problem] that wraps [ErrDamaged] and names
-// the server. Any other error means that no damage was found, but the scan is incomplete. It is a
-// Problem marked as a warning if a server is offline, or the account allows no further consumer.
+// the server. Any other error means that no damage was found, but the scan is incomplete. If the
+// only obstacle is an offline server, an account limit or a missing permission, the error is a
+// Problem marked as a warning.
 func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -84,7 +87,7 @@ type verifier struct {
 	*operator
 	batch          uint64
 	scans          []*scan
-	damage, behind map[string]string // first report of damage and of lag, keyed by server name
+	damage, behind map[string]string // descriptions of unreadable messages and of replica lag, by server name
 	commonDamaged  bool              // whether damage was found in the common stream
 	unavailable    error             // first warning about an offline server, account limit or permission
 	failed         error             // first error, other than a warning, that left the scan incomplete
@@ -95,7 +98,8 @@ type scan struct {
 	stream   string
 	replicas int
 	servers  []string // running servers that hold a replica, leader first
-	last     uint64
+	// last is the highest sequence number still to be scanned, or 0 if there is none.
+	last uint64
 }
 
 func (v *verifier) recordSkipped(err error) {
@@ -116,8 +120,9 @@ func (v *verifier) leader(c *jetstream.ClusterInfo) string {
 	return c.Leader
 }
 
-// plan records the stream's running replicas in s. It waits for all replicas to catch up, but not
-// past the deadline ready.
+// plan records in s which running servers hold the stream. On the first call it also records the
+// stream's last sequence number. The parameter ready is the deadline for waiting for replicas to
+// catch up.
 func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 	offline := func(r *jetstream.PeerInfo) bool {
 		return r.Offline || r.Active > scanSilence || (r.Active == 0 && !r.Current)
@@ -157,7 +162,8 @@ func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 	}
 }
 
-// scanReplicas scans the messages from first to s.last on each server.
+// scanReplicas checks that each server in s.servers can read the messages in [first, s.last], and
+// records any damage or lag in v. It skips servers already known to lag.
 func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) error {
 	left := slices.DeleteFunc(slices.Clone(s.servers), func(server string) bool { return v.behind[server] != "" })
 	for range maxScanConsumers {
@@ -170,7 +176,8 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 			left = slices.Delete(left, i, i+1)
 			var lost uint64
 			lost, err = v.firstLost(ctx, consumer.Config.DeliverSubject, first, s.last)
-			// The leader can report a follower as current while it is still copying the stream.
+			// A follower that has not received the message yet is lagging, not damaged. The leader
+			// can report a follower as up to date while that follower is still copying the stream.
 			if server != s.servers[0] && lost >= first+consumer.NumPending {
 				v.behind[server] = fmt.Sprintf("the server %q has not caught up with %s", server, s.stream)
 			} else if lost > 0 {
@@ -190,9 +197,11 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 	return fmt.Errorf("the cluster did not place a consumer on the servers %q", left)
 }
 
-// createScanConsumer creates a consumer on a replica chosen by the cluster. Once it has a
-// subscriber, it delivers one batch, starting at sequence number first.
-func (v *verifier) createScanConsumer(ctx context.Context, stream string, first uint64) (*jetstream.ConsumerInfo, error) {
+// createScanConsumer creates a consumer on a replica chosen by the cluster. Once subscribed to, the
+// consumer delivers one batch of messages. The parameter first is the starting sequence number.
+func (v *verifier) createScanConsumer(
+	ctx context.Context, stream string, first uint64,
+) (*jetstream.ConsumerInfo, error) {
 	name := "verify-" + rand.Text()
 	call := "CONSUMER.CREATE." + stream + "." + name
 	request := map[string]any{"stream_name": stream, "config": jetstream.ConsumerConfig{
@@ -207,9 +216,10 @@ func (v *verifier) createScanConsumer(ctx context.Context, stream string, first 
 	}, v.api(call))
 }
 
-// firstLost returns the lowest sequence number in [first, last] that a consumer fails to deliver,
-// or 0. Deliveries are numbered separately from the stream, which distinguishes a loss in transit
-// from a loss on disk.
+// firstLost subscribes to a consumer's delivery subject and returns the lowest stream sequence
+// number in [first, last] that the server fails to read, or 0 if there is none. The consumer
+// numbers its deliveries separately. A gap in those numbers means a loss in transit rather than on
+// disk, and yields errLost.
 func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last uint64) (uint64, error) {
 	messages := make(chan *nats.Msg, 2*scanBatch)
 	sub, err := v.nc.ChanSubscribe(deliveries, messages)
@@ -261,8 +271,8 @@ func (v *verifier) result() error {
 	return cmp.Or(v.failed, v.unavailable)
 }
 
-// remedy returns repair instructions for the damage found. It recommends a restore only if all
-// servers that hold some stream are known to be damaged.
+// remedy returns repair instructions for the damage found. It recommends a restore only if there is
+// a stream whose replicas are all on damaged servers.
 func (v *verifier) remedy() string {
 	known := v.failed == nil && v.unavailable == nil
 	var intact []string

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// Watch checks every second while heads are missing or requests fail. It backs off while the
-	// log is idle, because a check costs three or four requests per member.
+	// Watch polls every checkInterval while the log is active, heads are missing or requests fail.
+	// While the log is idle, it backs off to idleCheckInterval, because each poll costs three or
+	// four requests per member.
 	checkInterval     = time.Second
 	idleCheckInterval = 10 * time.Second
 	// firstRepairDelay is how long the common stream may stall before Watch attempts a repair.
@@ -122,7 +123,8 @@ func (o *operator) progress(ctx context.Context, member string) (p Progress, err
 }
 
 // lastCopied finds member's last head in the common stream and returns its sequence number in the
-// member's own stream. The message headers also carry that number, but a member can forge them.
+// member's own stream. It looks the number up instead of reading it from the message headers, which
+// a member can forge.
 func (o *operator) lastCopied(ctx context.Context, member string) (seq uint64, found bool, err error) {
 	heads := o.headsConfig(member)
 	last, err := o.last(ctx, o.want.Name, heads.Subjects[0])
@@ -197,8 +199,9 @@ func Watch(
 	}
 }
 
-// nextCheckInterval returns the interval until Watch's next check, given the previous interval
-// pause. The interval doubles, up to a limit, while no heads are missing or being written.
+// nextCheckInterval returns the interval until Watch's next check. If the log is idle, no heads are
+// missing and err is nil, it doubles pause, the previous interval, up to idleCheckInterval.
+// Otherwise it returns checkInterval.
 func nextCheckInterval(pause time.Duration, before, now map[string]Progress, err error) time.Duration {
 	idle := err == nil && maps.Equal(before, now)
 	for _, p := range now {
@@ -210,9 +213,10 @@ func nextCheckInterval(pause time.Duration, before, now map[string]Progress, err
 	return min(max(2*pause, checkInterval), idleCheckInterval)
 }
 
-// repair tries to restart the copying of heads for the members in due, which maps each to its
-// attempt number, starting at 1. With several replicas, every third attempt calls retake and the
-// others force a leader change. With one replica, every attempt but the first calls retake.
+// repair tries to restart the copying of heads to the common stream. The map due gives each stalled
+// member's repair attempt number, starting at 1. With several replicas, every third attempt calls
+// retake and the others force a leader change. With one replica, the first attempt does nothing and
+// the others call retake.
 func (o *operator) repair(ctx context.Context, due map[string]int) (mended bool, err error) {
 	changeLeader := false
 	for member, attempt := range due {
@@ -239,10 +243,11 @@ func (o *operator) repair(ctx context.Context, due map[string]int) (mended bool,
 // Retake makes the common stream fetch all of member's heads again, from a new copy of the member's
 // heads stream. Readers ignore the duplicates.
 //
-// This defends against a malicious member that blocks another member's heads. The server tracks its
-// position in each source stream with a message header. It is meant to reject that header from
-// members, but misses it when it follows certain other headers. The copy has a random name, so
-// nobody can forge a header for it in advance. The log shows who wrote a forged header.
+// This defends against a malicious member that blocks another member's heads. The server uses a
+// message header to track how far it has copied each source stream. A member can forge that header,
+// because the server fails to reject it when it follows certain other headers. The new copy has a
+// random name, so nobody can forge a header for it in advance. The log shows who wrote a forged
+// header.
 func Retake(ctx context.Context, nc *Conn, cfg LogConfig, member string) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

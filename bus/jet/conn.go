@@ -35,9 +35,9 @@ type Conn = nats.Conn
 // keys and certificates. handlers are called for asynchronous errors, and when the connection is
 // lost.
 //
-// The connection reconnects forever. While it is down it does not buffer messages, because
-// every request is retried anyway, and its copies would pile up. It only uses inboxes under
-// InboxPrefix(name), so that the server's permissions can name them.
+// The connection reconnects indefinitely. It does not buffer messages while disconnected, because
+// requests are retried and the duplicates would pile up. Its reply subjects start with
+// InboxPrefix(name), so that the server can grant access to them per party.
 func Options(name string, handlers ...func(error)) []nats.Option {
 	report := func(err error) {
 		for _, h := range handlers {
@@ -61,8 +61,7 @@ func Options(name string, handlers ...func(error)) []nats.Option {
 	}
 }
 
-// InboxPrefix returns the first token of the subjects on which the party called name receives
-// answers.
+// InboxPrefix returns the first token of the named party's default reply subjects.
 func InboxPrefix(name string) string {
 	return "_INBOX_" + name
 }

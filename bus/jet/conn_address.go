@@ -32,7 +32,8 @@ func checkServers(servers []string, allowNonTLS bool) (scheme string, err error)
 	return scheme, nil
 }
 
-// checkTransport returns an error if host:port must not be reached without TLS.
+// checkTransport rejects the plain-text scheme nats:// for a non-loopback address, unless
+// allowNonTLS is set.
 func checkTransport(scheme, address string, allowNonTLS bool) error {
 	if scheme == "nats" && !isLoopback(address) && !allowNonTLS {
 		return fmt.Errorf("%w: server %q is on another machine, so it needs tls://", bus.ErrInvalid, "nats://"+address)

@@ -23,8 +23,9 @@ func (d *dialer) clientCertificate(*tls.CertificateRequestInfo) (*tls.Certificat
 	return cmp.Or(offer.certificate, new(tls.Certificate)), offer.err
 }
 
-// certificateError explains err if the latest attempt failed because of the client certificate.
-// Otherwise it returns nil. Under TLS 1.3, the server's alert arrives only after the handshake.
+// certificateError explains err if the latest connection attempt failed because of the client
+// certificate. Otherwise it returns nil. Under TLS 1.3, the client learns of a rejected certificate
+// only after its handshake has completed.
 func (d *dialer) certificateError(err error) error {
 	offer := d.offer.Load()
 	op, isOp := errors.AsType[*net.OpError](err)

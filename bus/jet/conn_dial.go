@@ -19,11 +19,12 @@ import (
 	"riskprop/bus"
 )
 
-// dialTimeout is the maximum time for establishing a connection to one server.
+// dialTimeout is the timeout for one step of connecting to a server, such as the TCP dial or the
+// handshake.
 const dialTimeout = 5 * time.Second
 
-// Reasons why Dial cannot use a server. The error of Dial wraps one of them for each server,
-// together with the error of the client library.
+// Errors that explain why Dial cannot use a server. For each server whose failure has one of these
+// causes, Dial's error wraps it together with the client library's error.
 var (
 	// ErrUnreachable means that the connection failed or the server did not respond.
 	ErrUnreachable = errors.New("cannot reach the server: check that it is running and that the address is right")
@@ -44,7 +45,7 @@ var (
 // Credentials identify a party to the servers.
 type Credentials struct {
 	Name string                       // the party's name
-	NKey string                       // public user key, U...
+	NKey string                       // public NKey of the NATS user, starting with "U"
 	Sign func([]byte) ([]byte, error) // signs the server's challenge with the private key
 
 	// These functions are called for each connection, so credentials can be renewed without a
@@ -53,8 +54,8 @@ type Credentials struct {
 	Secret func() (string, error) // returns a password or token to use instead of the key; may be nil
 	CA     func() ([]byte, error) // returns root certificates in PEM; if nil, the system roots are used
 
-	// Certificate is called if a server asks for a client certificate.
-	// It and its result may be nil.
+	// Certificate returns the client certificate when a server requests one. If the function is nil
+	// or returns nil, no certificate is sent.
 	Certificate func() (*tls.Certificate, error)
 
 	User   string // user name if Secret returns a password; empty for a token
@@ -107,7 +108,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		nats.IgnoreAuthErrorAbort(), // a server being reconfigured may briefly reject the login
 		func(o *nats.Options) error {
 			o.CustomDialer = securingDialer{o.CustomDialer, d}
-			o.Secure = scheme != "nats" // if false, the server may still require TLS
+			o.Secure = scheme != "nats" // even if Secure is false, the server may require TLS
 			o.TLSConfig = d.tlsConfig(nil)
 			o.RootCAsCB = c.roots
 			return nil
@@ -207,7 +208,9 @@ func reconnectError(nc *nats.Conn) error {
 	if !dialed || nc.IsClosed() {
 		return nil
 	}
-	if err := nc.LastError(); err != nil { // nats.go does not record errors that precede the server's greeting
+	// Prefer the error recorded by nats.go. It does not record failures that precede the server's
+	// INFO line, so fall back to the error saved by the dialer.
+	if err := nc.LastError(); err != nil {
 		return d.inner.explain(err)
 	}
 	if err := d.inner.failure.Load(); err != nil {
@@ -219,7 +222,7 @@ func reconnectError(nc *nats.Conn) error {
 const caAdvice = "for a private CA, the operator must run riskprop invite --ca FILE " +
 	"(without an invitation, set ca in the configuration)"
 
-// explain wraps the error of the latest attempt with its reason, if that is known.
+// explain wraps err, the failure of the latest connection attempt, with its cause, if known.
 func (d *dialer) explain(err error) error {
 	var certificate *tls.CertificateVerificationError
 	var header tls.RecordHeaderError
@@ -263,22 +266,22 @@ func (d *dialer) explain(err error) error {
 	return fmt.Errorf("%w (%w)", meaning, err)
 }
 
-// dialer opens network connections for the client library. Until established is called, cancelling
-// the context passed to Dial closes them.
+// dialer opens network connections for the client library. Until its established method is called,
+// cancelling the context passed to [Dial] closes those connections.
 type dialer struct {
 	scheme      string
 	servers     []string // configured server URLs
 	credentials Credentials
 
 	mu   sync.Mutex
-	ctx  context.Context // context passed to Dial; nil once established has been called
+	ctx  context.Context // context passed to jet.Dial; nil after the initial connection succeeds
 	stop []func() bool
 
 	last link // latest connection attempt; the client library never dials concurrently
 
 	verified atomic.Bool                      // the latest attempt negotiated TLS 1.3 with a valid certificate
 	heard    atomic.Bool                      // the client library received data in the latest attempt
-	failure  atomic.Pointer[error]            // error from the latest reconnect that failed before the greeting
+	failure  atomic.Pointer[error]            // why the latest reconnect failed before the server's INFO line
 	offer    atomic.Pointer[certificateOffer] // nil unless a client certificate was requested in the latest attempt
 }
 
@@ -294,7 +297,8 @@ func (d *dialer) tlsConfig(roots *x509.CertPool) *tls.Config {
 	}
 }
 
-// securingDialer tells the client library whether TLS has been started already.
+// securingDialer wraps a dialer to tell nats.go to skip the TLS handshake if the dialer has already
+// performed it.
 type securingDialer struct {
 	nats.CustomDialer
 	inner *dialer
@@ -365,7 +369,8 @@ func (c drainedConn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// established detaches the connections from Dial's context.
+// established marks the initial connection as complete. From then on, cancelling the context passed
+// to [Dial] no longer closes connections.
 func (d *dialer) established() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// greetingWait is how long the client waits for a tls:// server's greeting before it starts
-	// TLS. A late greeting is still handled. A server with handshake_first waits 2 s for the
-	// handshake by default.
+	// greetingWait is how long the client waits for a tls:// server's plain-text INFO line before
+	// it starts TLS. A line that arrives later is still handled. A server configured with
+	// handshake_first sends nothing before TLS, and by default waits 2 s for the handshake.
 	greetingWait = 250 * time.Millisecond
-	maxGreeting  = 64 << 10 // bytes
+	maxGreeting  = 64 << 10 // maximum size of the server's INFO line, in bytes
 
 	// TLS record types, found in the first byte of a record.
 	recordAlert, recordHandshake = 21, 22
@@ -38,7 +38,7 @@ type greetedConn struct {
 	net.Conn
 	r       *bufio.Reader
 	started bool   // the server has sent something
-	line    []byte // the greeting, or nil
+	line    []byte // the plain-text INFO line; nil if none has been read
 	info    greeting
 }
 
@@ -77,8 +77,9 @@ func (c *greetedConn) readGreeting() error {
 	return nil
 }
 
-// handshake waits up to greetingWait for a tls:// server's greeting, and starts TLS if none
-// arrives. Otherwise it leaves the TLS handshake to the client library.
+// handshake waits up to greetingWait for a tls:// server's plain-text INFO line. If the line
+// arrives, handshake reads it and leaves TLS to the client library. Otherwise it performs the TLS
+// handshake itself.
 func (l *link) handshake(config *tls.Config) error {
 	l.greeted = &greetedConn{Conn: l.conn, r: bufio.NewReaderSize(l.conn, maxGreeting)}
 	l.conn = l.greeted
@@ -101,7 +102,7 @@ func (l *link) secure(config *tls.Config) error {
 	return l.tls.Handshake()
 }
 
-// unread wraps conn so that reads return data first and then continue from conn.
+// unread returns a connection whose reads yield the bytes in data before reading from conn.
 func unread(conn net.Conn, data []byte) net.Conn {
 	if len(data) == 0 {
 		return conn

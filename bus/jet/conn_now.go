@@ -15,8 +15,8 @@ const AskServer = "$SYS.REQ.USER.INFO"
 const maxServerInfo = 64 << 10 // maximum size of an AskServer reply, in bytes
 
 // Now returns the current time according to the connected server. It writes nothing to the log. It
-// makes one attempt, with a timeout of 3 seconds. The error wraps ErrDenied if the server's
-// configuration does not permit the request.
+// makes one attempt, with a timeout of 3 seconds plus network transit time. The error wraps
+// ErrDenied if the server's configuration does not permit the request.
 //
 // The result is untrusted. Use it only for decisions that this party could also base on its own
 // clock.

@@ -22,8 +22,8 @@ func (e disconnectedError) Unwrap() []error { return []error{nats.ErrDisconnecte
 // errClosed means that the connection is closed, or is being drained.
 var errClosed = fmt.Errorf("%w: %w", bus.ErrClosed, nats.ErrConnectionClosed)
 
-// Outage is a period in which the log does not answer, because no server can be reached, the
-// streams have no leader, or the servers are overloaded. Running calls keep retrying, see
+// Outage is a period in which the log is unavailable, for example because no server can be reached,
+// the streams have no leader, or the servers are overloaded. Calls in progress keep retrying; see
 // [Config].RetryFor.
 type Outage struct {
 	Err   error     // the error of the last attempt
@@ -61,8 +61,8 @@ func (o *Outages) Present() (Outage, bool) {
 	return o.present, o.present.Err != nil
 }
 
-// ErrBehind means that one of this member's heads is overdue in the common stream, so the other
-// parties cannot see it yet.
+// ErrBehind means that one of this member's heads is stored but is taking too long to reach the
+// common stream, so the other parties cannot see it yet.
 var ErrBehind = errors.New("this member's head is stored, but has not reached the common stream: " +
 	"ask the operator to run riskprop log watch")
 
@@ -89,9 +89,9 @@ func (u *pendingHeads) add(subject string) {
 	u.heads[subject] = time.Now()
 }
 
-// oldestOverdue removes the heads in seen, then returns the write time of the oldest head that
-// matches filter and is older than maxBehind, or the zero time. The caller must have read to the
-// end of the log.
+// oldestOverdue returns the write time of the oldest pending head that matches filter and is older
+// than maxBehind, or the zero time. It first stops tracking heads whose subjects are in the set
+// seen. The caller must have read to the end of the log.
 func (u *pendingHeads) oldestOverdue(filter string, seen map[string]bool) (first time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -116,7 +116,7 @@ func (l *Log) Outage() (Outage, bool) {
 	if since := l.behind.Load(); !out && connected && since != nil {
 		return Outage{Err: ErrBehind, Since: *since}, true
 	}
-	if !out && !connected { // no attempt has failed yet
+	if !out && !connected { // disconnected, but no request has failed yet
 		present, out = Outage{Err: errDisconnected, Since: time.Now()}, true
 	}
 	if err := reconnectError(l.nc); !connected && err != nil {
@@ -127,7 +127,8 @@ func (l *Log) Outage() (Outage, bool) {
 	if err := connectionLimitError(l.nc.LastError()); !connected && err != nil {
 		present.Err = err
 	}
-	// Check the version again, because New checked only the server it was connected to at the time.
+	// An outdated server may be causing the outage. New checked the version only of the server that
+	// it was connected to at the time.
 	if version := l.nc.ConnectedServerVersion(); out && version != "" {
 		if old := versionProblem(version, l.cfg.APIPrefix == MemberAPIPrefix, InCluster(l.nc)); old != nil {
 			present.Err = fmt.Errorf("%w (%w)", old, present.Err)
@@ -136,8 +137,8 @@ func (l *Log) Outage() (Outage, bool) {
 	return present, out
 }
 
-// Connected reports whether the log is currently answering. Data read before an outage may be
-// stale.
+// Connected reports whether the log is available, meaning that [Log.Outage] reports no outage.
+// During an outage, previously read data may be stale.
 func (l *Log) Connected() bool {
 	_, out := l.Outage()
 	return !out

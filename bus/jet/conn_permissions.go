@@ -18,10 +18,12 @@ type permission struct {
 	effect    string // consequence if an optional permission is missing; empty if it is required
 }
 
-// CheckPermissions returns a problem for each permission that the parties of a log would be missing
-// with nc's login. The problems wrap [ErrDenied]. A login may not be allowed to query its own
-// permissions, so the check publishes or subscribes to each subject. The log must therefore not
-// exist yet.
+// CheckPermissions returns a problem for each permission that a log's parties need and nc's login
+// does not have. The problems wrap [ErrDenied].
+//
+// A login may not be allowed to query its own permissions, so the check actually publishes or
+// subscribes to each subject. Call it only before the log is created, since these probes could
+// affect a live log.
 func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []*Problem, err error) {
 	l, err := New(ctx, nc, Config{Stream: cfg.Name, Party: "operator", RetryFor: cfg.RetryFor, Borrowed: cfg.Borrowed})
 	if err != nil {
@@ -51,7 +53,7 @@ func MayReceive(nc *Conn) bool {
 	return allowed
 }
 
-// permissions returns samples of the subjects that the parties use.
+// permissions returns the permissions that the parties need, each with a sample subject to test.
 func (l *Log) permissions(cfg LogConfig) (all []permission) {
 	api := func(call, rest string) permission {
 		return permission{subject: l.api(call + "." + rest), pattern: l.api(call + ".>")}
@@ -79,7 +81,8 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 			permission{subject: "$JS.FC." + cfg.Name + "." + reader + ".probe", pattern: "$JS.FC.>",
 				effect: "reading a long log will stall"})
 	}
-	// Name a nonexistent stream, so that a delayed request cannot delete the new log.
+	// Test the delete permission on a nonexistent stream, so that a delayed request cannot delete
+	// the log once it is created.
 	remove := api("STREAM.DELETE", cfg.Name+"-PROBE")
 	remove.effect = "--teardown will need another login"
 	return append(all, remove, permission{subject: AskServer, pattern: AskServer,

@@ -27,7 +27,8 @@ type Proxy struct {
 	// CA returns the root certificates of an https:// proxy in PEM. If nil, the system roots are
 	// used.
 	CA func() ([]byte, error)
-	// Optional also permits direct connections: tls:// prefers them, and wss:// falls back to them.
+	// Optional also permits direct connections. For tls://, the direct route is tried before the
+	// proxy; for wss://, the proxy is tried first.
 	Optional bool
 }
 
@@ -37,7 +38,7 @@ const maxProxyReply = 64 << 10
 // proxyName returns a proxy's URL without credentials.
 func proxyName(proxy *url.URL) string { return proxy.Scheme + "://" + hostPort(proxy) }
 
-// tunnel returns a connection to address through a proxy, which resolves the name.
+// tunnel returns a connection to address through proxy. The proxy resolves the server's host name.
 func (p Proxy) tunnel(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
 	raw, err := dialTCP(ctx, hostPort(proxy))
 	if err != nil {

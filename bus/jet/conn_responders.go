@@ -8,8 +8,9 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// explain is like translate, but also diagnoses "no responders" errors. The server returns that
-// same error for a missing stream, a missing account import and disabled JetStream.
+// explain adds an explanation to known nats.go errors, as translate does. It also looks for the
+// cause of a "no responders" error, which can mean a missing stream, a missing account import or
+// disabled JetStream.
 func (l *Log) explain(ctx context.Context, err error) error {
 	if !noResponders(err) {
 		return translate(err)
@@ -38,8 +39,8 @@ func (l *Log) explain(ctx context.Context, err error) error {
 }
 
 // lacksJetStream reports whether JetStream is unavailable through the connected server. A leaf node
-// without JetStream may still reach its hub's. The result is false for a member with its own
-// account, which is not permitted to check.
+// without JetStream may still forward requests to a hub that has it. The result is false for a
+// member with its own NATS account, because such a member is not permitted to check.
 func (l *Log) lacksJetStream(ctx context.Context) bool {
 	if enabled, _ := l.nc.ConnectedServerJetStream(); enabled || l.cfg.APIPrefix == MemberAPIPrefix {
 		return false
@@ -49,8 +50,9 @@ func (l *Log) lacksJetStream(ctx context.Context) bool {
 }
 
 // checkImports diagnoses a member's "no responders" error. It returns an error if the member is
-// logged in to the log's own account, which has no imports. It avoids requests that the server
-// forbids, since they would be logged as an attack.
+// logged in to the NATS account that holds the log, where MemberAPIPrefix is not imported. It
+// avoids requests that the server forbids, since they would look like an attack in the server's
+// log.
 func (l *Log) checkImports(ctx context.Context) error {
 	m, err := l.nc.RequestWithContext(ctx, AskServer, nil)
 	if err != nil {
@@ -63,7 +65,7 @@ func (l *Log) checkImports(ctx context.Context) error {
 		return nil
 	}
 	if _, err := l.nc.RequestWithContext(ctx, l.api(call), nil); !errors.Is(err, nats.ErrNoResponders) {
-		return nil // a subject mapping is used instead of imports
+		return nil // the prefixed API may work through a subject mapping instead of an import
 	}
 	var stream jetstream.StreamInfo
 	if m, err = l.nc.RequestWithContext(ctx, direct, nil); err != nil || readAnswer(m.Data, &stream) != nil {

@@ -23,7 +23,7 @@ const (
 	codeNoPeers      jetstream.ErrorCode = 10005 // too few servers are available for a replicated stream
 	codeNoQuorum     jetstream.ErrorCode = 10008 // the server knows of no cluster leader
 	codeMoreReplicas jetstream.ErrorCode = 10126 // a stream's increased replica count has not reached all servers
-	codeStorageFull  jetstream.ErrorCode = 10023 // the server's disk filled up; persists even after space is freed
+	codeStorageFull  jetstream.ErrorCode = 10023 // out of resources; a full disk causes this until the server restarts
 	codeNoRoom       jetstream.ErrorCode = 10047 // too little unreserved storage remains for a stream's quota
 )
 
@@ -49,17 +49,18 @@ type silenceTimer struct {
 }
 
 // failOverIfSilent records a failed request, and switches servers if requests have failed for
-// failoverTimeout. A server can accept connections while cut off from the servers that store the
-// log. If Tail is still receiving from the log, the server is not cut off and switching would not
-// help, so the connection is kept.
+// failoverTimeout. This is needed because a server can accept connections while cut off from the
+// servers that store the log. The connection is kept if it belongs to the application, if err wraps
+// ErrFull, or if Tail has recently received data, which shows that the server is not cut off.
 func (l *Log) failOverIfSilent(s *silenceTimer, err error) {
 	heard := l.lastReceived.Load()
 	switch connection := l.reconnects(); {
-	case l.cfg.Borrowed: // reconnecting would fail the caller's own requests
+	case l.cfg.Borrowed: // the application owns the connection; reconnecting would fail its other requests
 	case s.since.IsZero(), s.connection != connection:
 		s.since, s.connection = time.Now(), connection
 	case heard != nil && time.Since(*heard) < maxSilence:
-	case !errors.Is(err, ErrFull) && time.Since(s.since) >= failoverTimeout && l.nc.IsConnected() && len(l.nc.Servers()) > 1:
+	case !errors.Is(err, ErrFull) && time.Since(s.since) >= failoverTimeout &&
+		l.nc.IsConnected() && len(l.nc.Servers()) > 1:
 		l.nc.ForceReconnect() // fails only on a closed connection
 	}
 }
@@ -91,7 +92,7 @@ func (l *Log) retry(
 	deadline := time.Now().Add(l.cfg.RetryFor)
 	var b backoff
 	var silence silenceTimer
-	var last error // latest error other than a timeout, or else the first timeout
+	var last error // error to report on giving up; a timeout never replaces an earlier error
 	for ; ; l.retries.Add(1) {
 		var size int
 		begun, allowed := time.Now(), min(timeout, time.Until(deadline))
@@ -130,14 +131,17 @@ func (l *Log) retry(
 		if release, err = w.acquire(ctx); err != nil {
 			return err
 		}
-		if _, out := l.outages.Present(); !out { // time queued behind successful transfers is excluded from RetryFor
+		// Unless there is an outage, time spent waiting for capacity in w does not count towards
+		// RetryFor.
+		if _, out := l.outages.Present(); !out {
 			deadline = deadline.Add(time.Since(queued))
 		}
 	}
 }
 
-// explainTimeout adds the likely cause to the timeout of a request to subjects. A server whose
-// store has failed gives no answer to a write.
+// explainTimeout adds the likely cause to err, the timeout of a request to subjects. If a write to
+// a standalone server times out, it suspects the disk, because a server whose store has failed does
+// not acknowledge writes.
 func (l *Log) explainTimeout(err error, subjects []string) error {
 	write := len(subjects) > 0 && !strings.HasPrefix(subjects[0], l.api(""))
 	if write && l.nc.IsConnected() && !InCluster(l.nc) {
@@ -158,7 +162,9 @@ func (l *Log) once(ctx context.Context, try func(context.Context) error, subject
 func (l *Log) attempt(
 	ctx context.Context, timeout time.Duration, try func(context.Context) error, subjects ...string,
 ) error {
-	if l.nc.IsReconnecting() && ctx.Err() == nil { // a borrowed connection would buffer the request
+	// Fail at once while reconnecting, because a connection supplied by the application may buffer
+	// the request.
+	if l.nc.IsReconnecting() && ctx.Err() == nil {
 		return errDisconnected
 	}
 	ctx, cancel := l.withTimeout(ctx, timeout)

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// headStart is how long the preferred route is tried alone, if the proxy is optional. Firewalls
-// often drop packets instead of refusing a connection.
+// headStart is how long raceRoutes waits for the preferred route (direct or proxied) before it also
+// tries the other. Waiting for a failure could be slow, because firewalls often drop packets
+// instead of refusing a connection.
 const headStart = 2 * time.Second
 
 // target holds a server's address and the proxy and TLS settings for connecting to it.
@@ -25,8 +26,8 @@ type target struct {
 type link struct {
 	proxy   string       // proxy URL without credentials; empty for a direct connection
 	raw     net.Conn     // TCP connection or tunnel; nil if dialling failed
-	greeted *greetedConn // wraps raw to strip the greeting; set only for tls://
-	tls     *tls.Conn    // nil until TLS is started
+	greeted *greetedConn // wraps raw to strip the plain-text INFO line; set only for tls://
+	tls     *tls.Conn    // nil unless this package, rather than nats.go, started TLS
 	conn    net.Conn     // outermost connection layer: tls, greeted or raw
 	err     error        // why the attempt failed; if set, the connection is closed
 
@@ -63,9 +64,10 @@ func (t target) reach(ctx context.Context) link {
 	return raceRoutes(ctx, direct, proxied)
 }
 
-// raceRoutes returns the first link that connects. It starts fallback when preferred fails or after
-// headStart. If both fail, the error describes both failures but wraps only the one from preferred,
-// so that the fallback never determines whether a caller retries.
+// raceRoutes tries two routes to a server and returns the first link that connects. The fallback
+// route starts when the preferred route fails, or after headStart. If both fail, the error
+// describes both failures but wraps only the preferred route's error, so that the fallback never
+// determines whether a caller retries.
 func raceRoutes(ctx context.Context, preferred, fallback func(context.Context) link) link {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -156,8 +158,8 @@ type Route struct {
 }
 
 // Probe connects to server as Dial does, but stops after the TLS handshake. It accepts TLS 1.2 and
-// any certificate, so that the caller can diagnose them. On error, the returned Route shows how far
-// the attempt got.
+// any certificate, so that the caller can diagnose an outdated TLS version or an invalid
+// certificate. On error, the returned Route shows how far the attempt got.
 func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	scheme, address, err := parseServer(server)
 	if err != nil {
