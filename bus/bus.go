@@ -36,8 +36,8 @@
 //   - bus/bustest: the conformance tests that every Log must pass
 //   - bus/linktest: a slow or broken network link, for tests
 //
-// A program needs only [Log], [Record] and the errors, if it handles a log itself. The rest is for
-// riskprop's own commands. Programs should use [riskprop/party/riskprop].
+// A program needs only [Log], [Record] and the errors, and only if it accesses a log directly. The
+// rest is for riskprop's own commands. Programs should use [riskprop/party/riskprop].
 package bus
 
 import (
@@ -58,8 +58,8 @@ const (
 var (
 	// ErrTaken means that different data is already stored under the subject.
 	ErrTaken = errors.New("subject already holds other data")
-	// ErrNone means that the subject has no record, or has one that this module could not have
-	// written.
+	// ErrNone means that the subject has no record, or has one that readers ignore because its size
+	// is invalid. Package jet also uses it for a missing log, stream or consumer.
 	ErrNone = errors.New("no record under this subject")
 	// ErrRollback means that the log has lost or replaced a record that was already processed.
 	ErrRollback = errors.New("log was rolled back: restore it, or abort the session")
@@ -76,9 +76,9 @@ type Record struct {
 	Subject string
 	Data    []byte // 1 to MaxRecord bytes, owned by the code that receives the Record
 
-	// Time is when the log stored the record, by the log's own clock, or zero if that is not known.
-	// It is for display only. The protocol must not depend on it: nobody signs it, and it may run
-	// backwards.
+	// Time is when the log stored the record, by the log's own clock, or zero if unknown. Reports
+	// and administrative commands use it. A session's protocol must not, because the time is not
+	// authenticated and may run backwards.
 	Time time.Time
 }
 
@@ -109,8 +109,8 @@ type Log interface {
 	// party itself wrote before calling Tail are always delivered before caughtUp is called.
 	//
 	// Tail returns ctx's error when ctx is done, or a callback's error unchanged. Any other error
-	// comes from the log. It wraps ErrRollback if the log's last sequence number is less than
-	// after, or if the log lost or changed the last record that this call processed. It wraps
-	// ErrInvalid if [CheckFilter] rejects filter.
+	// comes from the log. It wraps ErrRollback if the starting position is beyond the log's last
+	// sequence number, or if the log lost or changed the last record that this call processed. It
+	// wraps ErrInvalid if [CheckFilter] rejects filter.
 	Tail(ctx context.Context, after uint64, filter string, record func(Record) error, caughtUp func() error) error
 }

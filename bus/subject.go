@@ -34,8 +34,8 @@ func CheckFilter(filter string) error {
 	return nil
 }
 
-// CheckRecord returns an error that wraps ErrInvalid unless CheckSubject accepts subject and data
-// has 1 to MaxRecord bytes, or MaxHead for a head. Empty records are refused because some stores
+// CheckRecord returns an error wrapping ErrInvalid if subject is malformed, or if data is empty or
+// longer than MaxRecord bytes (MaxHead for a head). Empty records are refused because some stores
 // cannot distinguish them from missing ones.
 func CheckRecord(subject string, data []byte) error {
 	if err := CheckSubject(subject); err != nil {

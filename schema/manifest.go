@@ -18,51 +18,59 @@ type KeygenManifest struct {
 	KeyBits   uint32   // length of the modulus N in bits
 	Threshold uint32   // threshold t: any t+1 members can decrypt, but t cannot
 	Kappa     uint32   // statistical security in bits
-	Batch     uint32   // number of candidate moduli per attempt
-	TrialTo   uint32   // B2, the upper limit of the primes for trial division
+	Batch     uint32   // number of candidate moduli generated and tested together
+	TrialTo   uint32   // candidate moduli are trial-divided by primes up to this bound (B2)
 	Deadline  uint64   // Unix time in seconds at which parties stop waiting for missing members; 0 for none
 }
 
 // PropagateManifest holds the parameters of a propagation. All members broadcast the same one in
 // round 0.
 type PropagateManifest struct {
-	Version         uint8
-	Session         string
-	Roster          [32]byte // digest of the roster
-	Key             [32]byte // ID of the key
-	KeySession      string   // ID of the session that generated the key
-	Periods         uint32
-	Delta           []uint64 // δ of each iteration, in units of 2^-WeightBits
-	ScoreBits       uint32   // fractional bits of a score
-	WeightBits      uint32   // fractional bits of a weight
-	OwnFunds        bool     // treat own funds as income from the account itself; with no income it keeps its score
-	LeaveOut        []string // transaction kinds to exclude, in ascending order
-	Outside         bool     // include income from non-member banks, with a score of 0
-	MinSources      uint32   // withhold scores of accounts with at least one, but fewer than this many, foreign sources
-	FailOnMismatch  bool     // abort if two banks disagree on an edge, instead of just reporting it
-	FullRandomizer  bool     // re-randomize ciphertexts with ρ^N instead of h_s^α
-	LimitDisclosure bool     // whether MaxSingleSource is enforced
-	MaxSingleSource uint32   // maximum accounts per bank with exactly one foreign source; 0 unless LimitDisclosure
-	Covers          string   // label for the data the session covers, such as 2026-Q4; may be empty
-	MaxRuns         uint32   // maximum number of sessions with the same Covers that may open scores; 0 sets no limit
-	MaxAccounts     uint32   // maximum accounts per bank; if 0, the number the bank announces in round 0
-	MaxEdges        uint32   // maximum number of edges between two banks
-	Grace           uint32   // seconds to wait for missing members when decrypting the scores
-	Deadline        uint64   // as in KeygenManifest
+	Version    uint8
+	Session    string
+	Roster     [32]byte // digest of the roster
+	Key        [32]byte // ID of the key
+	KeySession string   // ID of the session that generated the key
+	Periods    uint32
+	Delta      []uint64 // propagation factor δ for each iteration, in units of 2^-WeightBits
+	ScoreBits  uint32   // fractional bits of a score
+	WeightBits uint32   // fractional bits of a weight
+	// OwnFunds treats money without a payer, such as cash deposits, as paid by the account itself.
+	// It also lets an account without income keep its score.
+	OwnFunds bool
+	LeaveOut []string // transaction kinds to exclude, in ascending order
+	Outside  bool     // include income from non-member banks, with a score of 0
+	// MinSources withholds the score of an account that has at least one, but fewer than this many,
+	// sources (payers at other member banks). See ledger.Sources.Withheld for the exact rule.
+	MinSources      uint32
+	FailOnMismatch  bool // abort if two banks disagree on an edge, instead of just reporting it
+	FullRandomizer  bool // re-randomize ciphertexts with a full-size exponent (ρ^N), not a short one (h_s^α)
+	LimitDisclosure bool // whether MaxSingleSource is enforced
+	// MaxSingleSource limits how many accounts per bank may have their score released despite
+	// having only one source. Such a score could reveal the source's score. The field is 0 unless
+	// LimitDisclosure is set.
+	MaxSingleSource uint32
+	Covers          string // label for the data the session covers, such as 2026-Q4; may be empty
+	MaxRuns         uint32 // maximum number of sessions with the same Covers that may send scores; 0 for no limit
+	MaxAccounts     uint32 // maximum number of accounts a bank may announce; 0 means 2^24
+	MaxEdges        uint32 // maximum number of edges (summed payments between two accounts) per pair of banks
+	Grace           uint32 // seconds to wait for missing members when decrypting the scores
+	Deadline        uint64 // Unix time at which parties stop waiting for missing members; 0 for none
 
-	// Fields added in version 2; zero in version 1. The struct tag omits them from the protocol 4
-	// encoding; see manifest5.
+	// Fields added in version 2; zero in version 1. The struct tag omits them from the version 1
+	// encoding, and manifest5 encodes them separately. MaxUnmatched, Noise and OpenShare are in
+	// millionths.
 	LimitUnmatched bool   `msgpack:"-"` // whether MaxUnmatched is enforced
-	MaxUnmatched   uint32 `msgpack:"-"` // maximum fraction of edges or money unmatched with a peer; see ShareUnit
+	MaxUnmatched   uint32 `msgpack:"-"` // maximum fraction of edges or money that two banks may fail to match
 	Neighbourhood  bool   `msgpack:"-"` // use the neighbourhood method, which has one period and no Delta
-	MinAmount      uint64 `msgpack:"-"` // edges below this amount, in units of 10^-4, are omitted
-	Noise          uint32 `msgpack:"-"` // standard deviation of the noise added to outgoing scores; see ShareUnit
+	MinAmount      uint64 `msgpack:"-"` // omit edges below this amount, given in 1/10000 of the currency unit
+	Noise          uint32 `msgpack:"-"` // standard deviation of the noise added to outgoing scores
 	OpenShare      uint32 `msgpack:"-"` // fraction of each bank's scores to decrypt; 0 means all
 
 	// Fields added in version 3, where the session generates its own key and Key and KeySession are
 	// zero.
-	KeyBits    uint32 `msgpack:"-"` // as in KeygenManifest
-	Threshold  uint32 `msgpack:"-"` // as in KeygenManifest
+	KeyBits    uint32 `msgpack:"-"` // length of the modulus N in bits
+	Threshold  uint32 `msgpack:"-"` // threshold t: any t+1 members can decrypt, but t cannot
 	AlertShare uint32 `msgpack:"-"` // fraction of each bank's accounts that can become alerts; 0 means no limit
 }
 
@@ -73,7 +81,8 @@ type Announcement struct {
 	Commitment [32]byte // hiding commitment to the member's data
 }
 
-// ManifestVersion is the version of both manifests in protocol 4. See also [ManifestVersion2].
+// ManifestVersion is the version of [KeygenManifest] and [PropagateManifest] in protocol 4. See
+// also [ManifestVersion2].
 const ManifestVersion = 1
 
 // ShareUnit represents 100 % in manifest fields that hold a fraction.
@@ -85,8 +94,8 @@ const MaxAccounts = 1 << 24
 // MaxEdges is the largest number of edges between two banks in a manifest of version 1.
 const MaxEdges = 1 << 27
 
-// MaxEdges2 replaces [MaxEdges] from manifest version 2 on. It allows for half of a country's 500
-// million payments.
+// MaxEdges2 replaces [MaxEdges] from manifest version 2 on. It is large enough for a country with
+// 500 million payments, even if half of them are between the same two banks.
 const MaxEdges2 = 1 << 28
 
 // MaxIterations is the largest number of iterations in a period.
@@ -104,7 +113,7 @@ const maxGrace = 7 * 24 * 3600
 // MaxDeadline is the last second of the year 9999, in Unix time.
 const MaxDeadline = 253402300799
 
-// Field is one field of a manifest as text, for display.
+// Field is one field of a manifest as text, for display and for [Compare].
 type Field struct{ Name, Value string }
 
 // Fields returns the fields of the manifest, with the names that a configuration file uses.
@@ -152,7 +161,7 @@ func (m PropagateManifest) Fields() []Field {
 	return append(fields, m.methodFields()...)
 }
 
-// either returns yes if set is true, and no otherwise.
+// either is the conditional expression set ? yes : no.
 func either(set bool, yes, no string) string {
 	if set {
 		return yes
@@ -160,19 +169,19 @@ func either(set bool, yes, no string) string {
 	return no
 }
 
-// limitText returns an optional limit as text.
+// limitText formats an optional limit, showing "none" if the limit is not enforced.
 func limitText(applies bool, limit string) string {
 	switch {
 	case applies:
 		return limit
-	case limit != "0": // invalid, but can occur in another member's manifest
+	case limit != "0": // an unenforced limit must be 0, but a peer's manifest may be invalid
 		return "none (" + limit + ")"
 	}
 	return "none"
 }
 
 // fraction returns d/2^bits as the shortest decimal number from which d can be recovered by
-// rounding. If bits is above 64, which Validate refuses, it returns the fraction itself.
+// rounding. If bits > 64, as in an invalid manifest, the result has the form "d/2^bits" instead.
 func fraction(d uint64, bits uint32) string {
 	if bits > 64 {
 		return fmt.Sprintf("%d/2^%d", d, bits)
@@ -181,7 +190,7 @@ func fraction(d uint64, bits uint32) string {
 	for digits, power := 0, big.NewInt(1); ; digits, power = digits+1, power.Mul(power, big.NewInt(10)) {
 		value := roundedQuotient(new(big.Int).Mul(number, power), unit)
 		if roundedQuotient(new(big.Int).Mul(value, unit), power).Cmp(number) != 0 {
-			continue // the loop ends at the latest when 10^digits exceeds 2^bits
+			continue // too few digits; there are always enough once 10^digits > 2^bits
 		}
 		text := value.String()
 		text = strings.Repeat("0", max(0, digits+1-len(text))) + text
@@ -192,8 +201,8 @@ func fraction(d uint64, bits uint32) string {
 	}
 }
 
-// roundedQuotient returns a/b rounded to the nearest integer, with halves rounded up. It overwrites
-// a.
+// roundedQuotient returns a/b rounded to the nearest integer, with halves rounded up. The result
+// overwrites the first argument.
 func roundedQuotient(a, b *big.Int) *big.Int {
 	twice := new(big.Int).Lsh(b, 1)
 	return a.Div(a.Lsh(a, 1).Add(a, b), twice)
@@ -317,8 +326,8 @@ func ValidateThreshold(t, members int) error {
 // is a configuration mistake, not a protocol violation.
 var ErrDisagree = errors.New("the parties describe the session differently")
 
-// Disagreement lists the differences between this party's manifest and those of others. It wraps
-// [ErrDisagree].
+// Disagreement lists the differences between this party's manifest and other members' manifests. It
+// wraps [ErrDisagree].
 type Disagreement struct{ Differences []string }
 
 func (d *Disagreement) Error() string {
@@ -331,12 +340,12 @@ func (d *Disagreement) Unwrap() error { return ErrDisagree }
 // from our own, or nil if there are none.
 func Compare(own []Field, theirs []Field, member string) error {
 	var texts []string
-	for i := range min(len(own), len(theirs)) { // if the lengths differ, so do the version fields
+	for i := range min(len(own), len(theirs)) { // if the lengths differ, the loop reports the differing versions
 		if own[i] != theirs[i] {
 			value := fmt.Sprintf("%.80s", Printable(theirs[i].Value))
 			isFreeText := slices.Contains([]string{"session", "key_session", "covers"}, own[i].Name)
 			if isFreeText && ValidateSession(value) != nil {
-				value = strconv.Quote(value) // so a peer's text cannot pass for part of our message
+				value = strconv.Quote(value) // so a peer's text cannot be mistaken for part of the error message
 			}
 			texts = append(texts, fmt.Sprintf("%s is %s here and %s at %s", own[i].Name, own[i].Value, value, member))
 		}

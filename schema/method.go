@@ -13,14 +13,14 @@ const (
 	Neighbourhood = "neighbourhood" // risk spreads to payers and payees alike
 )
 
-// Minimum precision for the neighbourhood method. It divides scores by the square root of an
-// account's weighted degree, and with fewer bits the small results would be lost to rounding.
+// Minimum precision for the neighbourhood method. The method divides each score by the square root
+// of the account's weighted degree, and with fewer bits small quotients would be lost to rounding.
 const (
 	minNeighbourhoodScoreBits  = 40
 	minNeighbourhoodWeightBits = 32
 )
 
-// minAlertBits is the minimum score and weight precision with alert_share. With fewer bits,
+// minAlertBits is the minimum for ScoreBits and WeightBits when AlertShare is set. With fewer bits,
 // rounding would decide which accounts become alerts.
 const minAlertBits = 24
 
@@ -38,8 +38,8 @@ func (m PropagateManifest) Iterations() int {
 }
 
 // Opened returns how many of a bank's accounts have their scores decrypted: the fraction OpenShare,
-// rounded up, or all if OpenShare is 0. If AlertShare is set, it is instead the number of scores
-// compared to select the alerts; see [PropagateManifest.Budget].
+// rounded up, or all if OpenShare is 0. If AlertShare is set, these accounts are only candidates
+// for alerts, and [PropagateManifest.Budget] limits how many scores are released.
 func (m PropagateManifest) Opened(accounts int) int {
 	if m.OpenShare == 0 {
 		return accounts
@@ -48,7 +48,7 @@ func (m PropagateManifest) Opened(accounts int) int {
 }
 
 // Budget returns how many of a bank's accounts can become alerts: the fraction AlertShare, rounded
-// up.
+// up. It returns 0 if AlertShare is not set.
 func (m PropagateManifest) Budget(accounts int) int { return shareOf(accounts, m.AlertShare) }
 
 func shareOf(accounts int, share uint32) int {

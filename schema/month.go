@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// MonthEvent is a bank's announcement of its status in a monthly run. It is stored in the same kind
-// of slot as a [Note].
+// MonthEvent is a bank's announcement of its status in a monthly run. Like a [Note], it is stored
+// as a head in round 0 of a placeholder key generation session.
 type MonthEvent struct {
 	Month   string // month as YYYY-MM, such as 2026-11
 	State   MonthState
 	Session string   // session ID of the attempt that State refers to
-	Edition uint32   // number of editions in the bank's invitation
+	Edition uint32   // edition (revision number) of the bank's invitation, starting at 1
 	Terms   [32]byte // digest of the month's terms in the bank's invitation
 	Time    int64    // Unix time, by the bank's clock
 	Absent  Members  // members the bank proposes to start without; MonthStarting only
@@ -27,11 +27,11 @@ const (
 	MonthReady    MonthState = "ready"    // the bank has prepared its data and is waiting to start
 	MonthStarting MonthState = "starting" // the bank has seen that all others, except those in Absent, are ready
 	MonthPaused   MonthState = "paused"   // the bank is waiting before another attempt
-	MonthExport   MonthState = "export"   // the bank is waiting for its data export again
-	MonthAlarm    MonthState = "alarm"    // a person must review the bank's export
+	MonthExport   MonthState = "export"   // the bank is waiting for its systems to deliver the month's data
+	MonthAlarm    MonthState = "alarm"    // the bank's data changed so much that a person must review it
 	MonthFailed   MonthState = "failed"   // the bank's invocation ended with an error
 	MonthStopped  MonthState = "stopped"  // the bank's invocation ended; a new one would resume the month
-	MonthSent     MonthState = "sent"     // the bank is sending scores in this attempt, and so in no other
+	MonthSent     MonthState = "sent"     // the bank is sending scores in this attempt, which rules out other attempts
 	MonthDone     MonthState = "done"     // the bank has its results
 	MonthSpent    MonthState = "spent"    // the bank has no results, and the terms allow it no further attempt
 	MonthAbsent   MonthState = "absent"   // the other banks sent their scores without this one
@@ -40,8 +40,8 @@ const (
 	MonthAlive MonthState = "alive"
 )
 
-// monthHead is the encoding of a head with a MonthEvent. Release 0.3.0 cannot decode it, and so
-// ignores it.
+// monthHead is the wire format of a head that carries a MonthEvent. Release 0.3.0 cannot decode
+// such heads and ignores them.
 type monthHead struct {
 	Transcript [32]byte
 	Kind       Kind

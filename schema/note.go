@@ -26,8 +26,8 @@ const (
 // the party.Verdict values that can cause an abort.
 const AbortDeadline = "deadline"
 
-// noteWords returns the words before Name and before Digest in the text of a note. They are empty
-// for an unknown topic.
+// noteWords returns the fixed phrases that [Note.Text] puts before Name and before Digest. Both are
+// empty for an unknown topic.
 func noteWords(topic string) (first, second string) {
 	switch topic {
 	case NoteReady:
@@ -40,7 +40,7 @@ func noteWords(topic string) (first, second string) {
 	return "", ""
 }
 
-// Text returns the note as releases before protocol 6 write it.
+// Text returns the note in the free-text form used before protocol 6.
 func (n Note) Text() string {
 	first, second := noteWords(n.Topic)
 	return first + n.Name + second + n.Digest

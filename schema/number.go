@@ -8,9 +8,9 @@ import (
 	"math/bits"
 )
 
-// AppendUint appends x as a big-endian integer of width bytes. It panics if x is negative or too
-// long, which is a bug in the caller: widths follow from public bounds, which a party's own values
-// never exceed.
+// AppendUint appends x as a big-endian integer of width bytes. It panics if x is negative or does
+// not fit. That would be a bug in the caller, because widths are derived from public bounds that a
+// party's own values never exceed.
 func AppendUint(dst []byte, x *big.Int, width int) []byte {
 	if x.Sign() < 0 || x.BitLen() > 8*width {
 		panic("schema: integer does not fit its width")

@@ -21,8 +21,9 @@ func (m PropagateManifest) Keygen() KeygenManifest {
 		KeyBits: m.KeyBits, Threshold: m.Threshold, Kappa: ownKappa, Batch: ownBatch, TrialTo: ownTrialTo}
 }
 
-// validateKey checks the fields that name or describe the key. The threshold may still be 0, since
-// its default and its limit depend on the consortium.
+// validateKey checks the fields that identify or describe the key. It accepts a Threshold of 0
+// (unset), because the default and maximum thresholds depend on the consortium, which is not known
+// here.
 func (m PropagateManifest) validateKey() error {
 	switch {
 	case m.OwnKey() && (m.KeySession != "" || m.Key != [32]byte{}):

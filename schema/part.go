@@ -12,9 +12,9 @@ type PartBody struct {
 	First uint32 // index within the message of the first element in Data
 	Width uint32 // size of an element in bytes
 	Data  []byte
-	// Mark is a tag that lets a restarted party recognize sealed parts as its own. The seal cannot
-	// prove this, because the recipient has the same key. Mark is zero in a broadcast and
-	// meaningless to other members.
+	// Mark is an authentication tag that lets a restarted party verify that it wrote an encrypted
+	// part. Successful decryption does not prove this, because the recipient has the same
+	// encryption key. Mark is zero in a broadcast and meaningless to other members.
 	Mark [16]byte
 }
 
@@ -25,8 +25,8 @@ func PerPart(width int) int { return max(1, maxPartBody/width) }
 // Parts returns the number of parts of a message with count elements.
 func Parts(count, width int) int { return (count + PerPart(width) - 1) / PerPart(width) }
 
-// Join appends the elements of the next part to a message, after checking that the part continues
-// it. An error means that the sender broke the protocol.
+// Join appends part's elements to data, the message received so far. It returns an error, meaning
+// that the sender violated the protocol, if part is malformed or does not start where data ends.
 func Join(data []byte, part PartBody, width int) ([]byte, error) {
 	if _, err := part.Count(width); err != nil {
 		return nil, err
@@ -49,8 +49,8 @@ func (b PartBody) Count(width int) (int, error) {
 	return len(b.Data) / width, nil
 }
 
-// Follows checks that b starts directly after the given number of elements of its message. An error
-// means that the sender violated the protocol.
+// Follows checks that b is the next part of its message, given the number of elements in the
+// preceding parts. An error means that the sender violated the protocol.
 func (b PartBody) Follows(elements int) error {
 	if int64(b.First) != int64(elements) {
 		return fmt.Errorf("part starts at element %d instead of %d", b.First, elements)

@@ -21,7 +21,7 @@ const (
 type Member struct {
 	Name string
 	Sign [32]byte // Ed25519 public key, for signatures
-	Seal [32]byte // X25519 public key, for sealed messages
+	Seal [32]byte // X25519 public key, for encrypting messages to the member
 }
 
 // Roster is an immutable list of a session's members, sorted by name. Indexes start at 0, so party
@@ -29,7 +29,7 @@ type Member struct {
 type Roster struct {
 	members     []Member
 	digest      [32]byte
-	allowFormer bool // accept heads that list parts for non-members; see WithFormer
+	allowFormer bool // accept heads that list parts addressed to non-members; see WithFormer
 }
 
 // NewRoster validates members and returns them as a sorted roster. It requires 3 to 31 members with

@@ -25,8 +25,8 @@ const (
 	MaxPage    = 9999   // highest page number
 )
 
-// ErrUntrusted is wrapped by errors about unauthenticated records, which anybody could have
-// written. Such records are counted and otherwise ignored.
+// ErrUntrusted is wrapped by errors about malformed or unauthenticated records. Anybody could have
+// written an unauthenticated record, so a running party counts it and otherwise ignores it.
 var ErrUntrusted = errors.New("untrusted record")
 
 // untrusted returns an error that wraps [ErrUntrusted].
@@ -37,15 +37,16 @@ func untrusted(format string, args ...any) error {
 // Part is the zero-based index of a part (a chunk of a message), or [HeadPart].
 type Part int
 
-// HeadPart is the Part value that identifies a head. A member writes its head after its parts,
-// except that withheld parts follow the head (see party.Message).
+// HeadPart is the Part value that identifies a head. A member normally writes its parts before its
+// head. The exception is withheld parts, which the head commits to and which are published later
+// (see party.Message).
 const HeadPart Part = -1
 
 // Slot is the address of one record.
 type Slot struct {
 	Session, Proto string
 	Round          int
-	Page           int // page number, starting at 1; 0 for the head itself and for parts
+	Page           int // 1-based number of a page (overflow of a head's list of parts); 0 if not a page
 	To, From       string
 	Part           Part
 }

@@ -20,10 +20,10 @@ type Features struct {
 	Protocol     uint8
 	Keygen       bool // the version is also valid for key generation manifests
 	Extended     bool // manifests include the version 2 fields and allow up to MaxEdges2 edges
-	Reconciles   bool // banks match edges by account pair, not amount, and confirm in an accept round
-	PlainInitial bool // a party sends its initial scores to itself as integers, not Paillier ciphertexts
+	Reconciles   bool // banks match edges even if amounts differ, then approve the result in an extra round
+	PlainInitial bool // a party's message to itself holds its initial scores as integers, not ciphertexts
 	OwnKey       bool // a propagation generates its own key; manifests include the version 3 fields
-	Hybrid       bool // the keys that encrypt parts are also derived from an ML-KEM secret
+	Hybrid       bool // the keys that encrypt parts are derived from both X25519 and ML-KEM secrets
 	TypedHeads   bool // aborts carry a code and notes carry structured fields, instead of free text
 }
 

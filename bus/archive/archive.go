@@ -12,8 +12,8 @@
 // contains the following entries, in order:
 //
 //   - Documents, such as consortium.yaml, supplied by the caller of Create. A name consists of 1 to
-//     100 letters, digits, dots, - and _, and begins with a letter or digit. There are at most 64
-//     documents of at most 1 MiB each.
+//     100 letters, digits, dots, - and _, and begins with a letter or digit. The names "log" and
+//     "parts" are reserved. There are at most 64 documents of at most 1 MiB each.
 //   - Records. Heads appear in log order and are named log/SEQUENCE/SUBJECT, where SEQUENCE is the
 //     decimal sequence number, zero-padded to 12 digits. Their modification time is when the log
 //     stored them, or 0 if unknown. Parts are named parts/SUBJECT. They have neither a sequence

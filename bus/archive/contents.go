@@ -42,9 +42,9 @@ func (c *contents) lastSeq() uint64 {
 	return c.records[c.heads[len(c.heads)-1]].seq
 }
 
-// scan reads and indexes the whole file. If the callback each is non-nil, it is called for every
-// record; the record's data is valid only during that call. If the error wraps ErrDamaged, c holds
-// all entries that precede the damage.
+// scan reads and indexes the whole file. The callback, if non-nil, is called for every record; the
+// record's data is valid only during that call. If the error wraps ErrDamaged, c holds all entries
+// that precede the damage.
 func (c *contents) scan(each func(bus.Record) error) error {
 	c.unpacker.seek(c.file, 0, math.MaxInt64)
 	for {
@@ -78,7 +78,8 @@ func (c *contents) scanError(name string, err error) error {
 		return err
 	}
 	if err == io.ErrUnexpectedEOF {
-		return fmt.Errorf("%s: incomplete: it ends after head %d of the log; %w", c.file.Name(), c.lastSeq(), ErrDamaged)
+		return fmt.Errorf("%s: incomplete: it ends after head %d of the log; %w",
+			c.file.Name(), c.lastSeq(), ErrDamaged)
 	}
 	where := fmt.Sprintf("entry %d", len(c.documents)+len(c.records)+1)
 	if name != "" {
@@ -87,7 +88,8 @@ func (c *contents) scanError(name string, err error) error {
 	return fmt.Errorf("%s: %s: damaged: %v; %w", c.file.Name(), where, err, ErrDamaged)
 }
 
-// addDocument validates d and records it as the next entry, which ends at file offset end.
+// addDocument validates d and adds it to c. The end argument is the file offset just past d's
+// entry.
 func (c *contents) addDocument(d Document, end int64) error {
 	if len(c.records) > 0 {
 		return errors.New("unexpected document after the first record")
@@ -120,7 +122,8 @@ func (c *contents) checkRecord(r bus.Record) error {
 	return nil
 }
 
-// addRecord validates r and indexes it as the next entry, which ends at file offset end.
+// addRecord validates r and adds it to the index. The end argument is the file offset just past r's
+// entry.
 func (c *contents) addRecord(r bus.Record, end int64) error {
 	if err := c.checkRecord(r); err != nil {
 		return err

@@ -65,12 +65,13 @@ func (e entry) write(w io.Writer) error {
 // writeEnd writes the tar end-of-archive marker.
 func writeEnd(w io.Writer) error { return tar.NewWriter(w).Close() }
 
-// isEnd reports whether plain is the tar end-of-archive marker.
+// isEnd reports whether the decompressed bytes in plain are the tar end-of-archive marker.
 func isEnd(plain []byte) bool { return len(plain) == 2*blockSize && isZero(plain) }
 
 func isZero(b []byte) bool { return len(bytes.Trim(b, "\x00")) == 0 }
 
-// parseEntry parses a tar entry written by entry.write. The returned entry's data aliases plain.
+// parseEntry parses a tar entry written by entry.write. The returned entry's data shares memory
+// with the input.
 func parseEntry(plain []byte) (entry, error) {
 	in := bytes.NewReader(plain)
 	header, err := tar.NewReader(in).Next()

@@ -23,10 +23,10 @@ type Log struct {
 
 var _ bus.Log = (*Log)(nil)
 
-// Open validates the entire archive at path and returns it as a log. If the callback each is
-// non-nil, it is called for every record in file order, before the rest of the file has been
-// validated. The data buffer is reused, so the callback must copy any data that it retains. If the
-// callback fails, Open returns its error unchanged.
+// Open validates the entire archive at path and returns it as a log. The callback, if non-nil, is
+// called for every record in file order, before the rest of the file has been validated. The data
+// buffer is reused, so the callback must copy any data that it retains. If the callback fails, Open
+// returns its error unchanged.
 //
 // If the file is readable but invalid, the error wraps ErrDamaged. It identifies the first corrupt
 // entry by its position in the output of tar tzf or, for a truncated file, gives the last complete

@@ -31,8 +31,8 @@ func openPartial(path string) (*os.File, error) {
 }
 
 // claim locks an unfinished archive and reports whether the caller may write to it. It returns
-// false, nil if another export has already finished the file, in which case the caller should retry
-// with a new one.
+// false, nil if the file has since been removed, replaced or finished by another export. The caller
+// should then open the path again.
 func claim(file *os.File) (bool, error) {
 	free, err := disk.Lock(file)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"riskprop/bus/disk"
 )
 
-// Writer writes an archive. The data goes to the destination path plus ".part" until Finish renames
-// the file. A Writer is not safe for concurrent use.
+// Writer writes an archive. It writes to a temporary file, named after the destination with a
+// ".part" suffix, which Finish renames. A Writer is not safe for concurrent use.
 type Writer struct {
 	path     string
 	contents *contents

@@ -17,7 +17,7 @@ import (
 	"riskprop/bus"
 )
 
-// Members lists the names under which the tests write to the log.
+// Members lists the member names that the tests use as senders.
 var Members = []string{"a", "b", "c", "d"}
 
 // testTimeout bounds how long a test waits for the log. A working log responds much sooner.
@@ -25,8 +25,8 @@ const testTimeout = 60 * time.Second
 
 // Factory gives access to one log, which is initially empty.
 type Factory struct {
-	// Open returns a new handle to the log, as a separate party would use. It must register a
-	// cleanup with t that closes the handle.
+	// Open returns a new, independent handle to the log, as if for another party. It must register
+	// a cleanup with t that closes the handle.
 	Open func(t *testing.T) bus.Log
 	// Restart stops and restarts the log's backing store. The tests do not reuse handles opened
 	// before the restart. Restart is nil if the store is not persistent.

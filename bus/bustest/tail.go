@@ -76,7 +76,7 @@ func tailAfterEnd(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 3)
 	last := followAll(t, log).collect(3)[2].Seq
-	after := last + 100 // well past the end, since hidden duplicates may also use sequence numbers
+	after := last + 100 // well past the end: duplicates that Tail skips may also take up sequence numbers
 	called := errors.New("called")
 	err := t.open().Tail(timeoutContext(t), after, bus.Heads,
 		func(bus.Record) error { return called }, func() error { return called })
@@ -151,7 +151,8 @@ func tailRecordError(t fixture) {
 		}
 		return nil
 	}
-	if err := log.Tail(timeoutContext(t), 0, bus.Heads, record, func() error { return nil }); err != stop || calls != 3 {
+	err := log.Tail(timeoutContext(t), 0, bus.Heads, record, func() error { return nil })
+	if err != stop || calls != 3 {
 		t.Fatalf("Tail = %v after %d records, want the callback's error after 3", err, calls)
 	}
 }
@@ -206,7 +207,7 @@ func tailAgain(t fixture) {
 }
 
 // tailSlowReader checks that a slow reader loses no records. It blocks the first record callback
-// until more records have been written than any buffer can hold.
+// while hundreds more records are written, in order to fill the reader's buffers.
 func tailSlowReader(t fixture) {
 	const records = 600
 	writer, reader := t.open(), t.open()
