@@ -105,8 +105,8 @@ func CheckNew(path string) error {
 	return nil
 }
 
-// CheckCreate returns the error with which [Create] would fail, so that a command can refuse a path
-// before it does the work. It accepts an empty path, which requests no file.
+// CheckCreate tests whether [Create] could write path, so that a command can fail before doing its
+// work. An empty path means that no file is wanted, and is accepted.
 func CheckCreate(path string) error {
 	if path == "" {
 		return nil

@@ -21,9 +21,9 @@ func Lock(file *os.File) (bool, error) {
 	return err == nil, err
 }
 
-// UnlockAndClose releases the lock that was taken through file, if any, and closes the file.
-// Closing alone may release it late: a child process that another goroutine is starting shares
-// the descriptor, and thus the lock, between fork and exec.
+// UnlockAndClose releases the lock on file, if held, and closes the file. Closing alone could
+// release the lock late, because a child process started by another goroutine shares the
+// descriptor, and thus the lock, between fork and exec.
 func UnlockAndClose(file *os.File) error {
 	_ = syscall.Flock(int(file.Fd()), syscall.LOCK_UN) // if it fails, closing still releases the lock
 	return file.Close()

@@ -23,7 +23,8 @@ func Lock(file *os.File) (bool, error) {
 	return err == nil, err
 }
 
-// UnlockAndClose closes a file, which releases its lock: no child process inherits the handle.
+// UnlockAndClose closes file. This is enough to release its lock, because child processes do not
+// inherit the handle.
 func UnlockAndClose(file *os.File) error { return file.Close() }
 
 // Names returns the number of hard links to file.

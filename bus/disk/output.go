@@ -17,8 +17,8 @@ type Output struct {
 	Dir     string
 	New     bool // fail rather than overwrite an existing file
 	Private bool // restrict new files and folders to their owner; see GroupReadable for the exception
-	// Shared allows concurrent writers of the same file, and makes the files private. Without it, a
-	// write fails if another write to that file is in progress.
+	// Shared allows concurrent writers of the same file, and gives the files the same permissions
+	// as Private. If Shared is false, a write fails when it detects another write to that file.
 	Shared bool
 	// KeepMode preserves the permissions of a file that is replaced.
 	KeepMode bool
@@ -43,7 +43,9 @@ func (o Output) Check(paths ...string) error {
 			return errors.Join(err, s.discard())
 		}
 	}
-	s.Shared = true // another writer may already be using the new folders
+	// Another writer may already be using the new folders. Setting Shared makes discard tolerate
+	// that.
+	s.Shared = true
 	return s.discard()
 }
 

@@ -46,8 +46,8 @@ func renameLocked(from, to string) error {
 	return os.Rename(from, to)
 }
 
-// makeLockFolder acquires a lock by creating the folder lock. A writer holds it for only two system
-// calls, so after waiting ten seconds makeLockFolder assumes it is stale and takes it over.
+// makeLockFolder acquires a lock by creating a folder at the given path. Writers hold the lock for
+// only two system calls, so after ten seconds of waiting it is considered stale and taken over.
 func makeLockFolder(lock string) error {
 	for range 1000 {
 		if err := os.Mkdir(lock, 0o700); !errors.Is(err, fs.ErrExist) {

@@ -89,8 +89,8 @@ func Stage(parent string) (dir string, remove func(), err error) {
 	return t.path, t.release, nil
 }
 
-// Sweep removes the temporary files and staging folders that dead processes left directly in dir. A
-// missing dir is not an error. Where locking is unavailable, it removes those older than a day.
+// Sweep removes the temporary files and staging folders that dead processes left directly in dir.
+// If locking is unavailable, a writer is presumed dead after a day. A missing dir is not an error.
 func Sweep(dir string) error {
 	_, err := sweep(dir, func(e fs.DirEntry) bool { return !e.IsDir() && legacyFile.MatchString(e.Name()) })
 	return err
@@ -150,8 +150,9 @@ func removeIfDead(lock string) (locked bool, err error) {
 	if !dead {
 		return err == nil, nil
 	}
-	// Remove the lock file while holding the lock, so that a concurrent reserve detects the race.
-	// Windows cannot remove an open file, so on failure close it and retry.
+	// Remove the lock file before unlocking it. A concurrent reserve call that has just created the
+	// file then finds it locked or missing, and picks another name. Windows cannot remove an open
+	// file, so on failure close it and retry.
 	if err := os.Remove(lock); err != nil {
 		_ = file.Close()
 		_ = os.Remove(lock)

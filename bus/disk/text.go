@@ -11,15 +11,15 @@ import (
 const (
 	textChunkSize = 16 << 20 // bytes scanned at a time; far larger than any row or value
 
-	// Maximum JSON file sizes in bytes, for OpenText and ReadText respectively. Only files that
-	// include the bank's labels grow large.
+	// Maximum JSON file sizes in bytes, for OpenText and ReadText respectively. JSON files that
+	// include the bank's labels (its decisions on alerts) can be large.
 	maxStreamed = 2 << 30
 	maxLoaded   = 512 << 20
 )
 
-// OpenText opens a CSV, JSON or HTML file written by riskprop. Such files grow with the bank, so
-// size alone is a poor sign of corruption. A large file is first scanned in constant memory, and
-// rejected if a chunk does not look like the expected text.
+// OpenText opens a CSV, JSON or HTML file written by riskprop. A big bank produces large files, so
+// size alone does not indicate corruption. A large file is first scanned in constant memory, and
+// rejected if a chunk does not look like the expected format. JSON files are limited to 2 GiB.
 func OpenText(path string) (*os.File, error) {
 	if err := checkText(path, maxStreamed); err != nil {
 		return nil, err

@@ -10,14 +10,17 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// commonShare is the capacity per member in the common stream, as a multiple of the member's heads
-// quota. The header that the server adds can triple the size of the smallest message.
+// commonShare is the space that the common stream allows for each member, as a multiple of the
+// quota of a heads stream. When the server copies a head into the common stream, it adds a header
+// that can triple the size of the smallest message.
 const commonShare = 4
 
 // account holds the limits and usage of the log's NATS account. The zero value has no limits.
 type account struct {
 	jetstream.Tier
-	tiered bool // tiered limits apply, so storage is counted once rather than per replica
+	// tiered is set if the account has separate limits (tiers) for each replica count. A stream's
+	// storage is then counted once rather than per replica.
+	tiered bool
 	noDisk bool // max_file is 0, which disables file storage
 	noR1   bool // the account has tiers, but no single-replica (R1) tier
 }
@@ -30,8 +33,9 @@ func (a account) reservation(c jetstream.StreamConfig) int64 {
 	return max(0, c.MaxBytes) * int64(max(1, c.Replicas))
 }
 
-// addReplicas adds the replicas of all the account's streams to ReservedStore. The server counts
-// each stream once when reporting usage, but counts every replica when enforcing the limit.
+// addReplicas adds the storage reserved by each stream's extra replicas to a.ReservedStore. The
+// server counts each stream once when reporting usage, but counts every replica when enforcing the
+// limit.
 func (a *account) addReplicas(all []*jetstream.StreamInfo) {
 	for _, s := range all {
 		if s.Config.Storage == jetstream.FileStorage {
@@ -74,7 +78,8 @@ func (o *operator) loadAccount(ctx context.Context) error {
 
 // commonSize returns the common stream's size limit, given its number of sources and bytes used, or
 // -1 if the account does not require a limit. Duplicate heads can accumulate without bound, so the
-// limit grows in steps, keeping at least a quarter of a step free.
+// limit grows in steps, keeping at least a quarter of a step free. It is capped at the account's
+// maximum stream size.
 func (o *operator) commonSize(sources int, used int64) int64 {
 	if !o.account.Limits.MaxBytesRequired {
 		return -1
@@ -137,7 +142,7 @@ func (o *operator) checkRestoreLimits(ctx context.Context, common Saved) error {
 
 // checkLimits returns an error if Prepare would exceed the account's limits. Without this check,
 // Prepare would fail partway through, and the server would misreport the account's storage limit as
-// a lack of disk space.
+// a lack of disk space. The check is skipped if the server denies the necessary requests.
 func (o *operator) checkLimits(ctx context.Context) error {
 	if err := o.loadAccount(ctx); err != nil {
 		return err
@@ -207,8 +212,8 @@ func exceeded[N int | int64](code jetstream.ErrorCode, format string, limit, nee
 	return p
 }
 
-// checkStorage returns an error if reserving added more bytes would exceed the account's storage
-// limit. For a new log, the error suggests a quota that fits, if possible.
+// checkStorage returns an error if the account's storage limit is too low to reserve the given
+// number of additional bytes. For a new log, the error suggests a quota that fits, if possible.
 func (o *operator) checkStorage(added int64, isNew bool) error {
 	const mb = 1_000_000
 	limit, reserved := o.account.Limits.MaxStore, int64(o.account.ReservedStore)

@@ -17,7 +17,7 @@ import (
 	"riskprop/bus"
 )
 
-// maxStall is how long to wait for the next chunk or acknowledgement.
+// maxStall is how long a snapshot transfer waits for the next chunk or reply from the server.
 const maxStall = 30 * time.Second
 
 // restoringPrefix starts the placeholder subject that marks a common stream as being restored.
@@ -38,14 +38,16 @@ type Saved struct {
 	Name string
 	Open func() (io.ReadCloser, error) // opens the stream's snapshot
 
-	Owner map[string]string // Stored.Owner at the time of the backup, if known; common stream only
+	// Owner is the metadata that identified the log's owner at the time of the backup, if known
+	// (see [Stored]). It is used only for the common stream.
+	Owner map[string]string
 }
 
 // SavedStreams returns the names of a log's streams in the order in which they must be saved: the
 // common stream, then the heads and parts streams of each current or former member. Records are
 // written in the opposite order, so the backup is consistent despite concurrent writes: every head
-// in the common stream is also in its member's stream, and the parts it lists are present. Copies
-// of heads streams are omitted, since the common stream can source the originals again.
+// in the common stream is also in its member's stream, and the head's parts are present. The copies
+// of heads streams that [Retake] creates are omitted, since a restored log uses the originals.
 //
 // The error wraps [ErrIncomplete] if the log has lost a stream.
 func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error) {
@@ -146,10 +148,10 @@ func isRestoring(c jetstream.StreamConfig) bool {
 	return slices.Equal(c.Subjects, []string{restoringPrefix + c.Name})
 }
 
-// Save writes the server's snapshot of stream to w, and returns a summary of its contents and the
-// stream's quota before any [Shrink]. The snapshot reflects the stream at the start of the
-// transfer. Save parses it as it arrives, passing the records to the callback each as
-// [ReadSnapshot] does.
+// Save writes the server's snapshot of stream to w. It returns a summary of the contents and the
+// stream's quota, ignoring any reduction by [Shrink]. The snapshot reflects the stream at the start
+// of the transfer. Save parses the snapshot as it arrives, and passes the records to the callback
+// in the same way as [ReadSnapshot].
 func Save(
 	ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writer, each func(bus.Record) error,
 ) (contents Contents, quota int64, err error) {

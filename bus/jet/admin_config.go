@@ -23,8 +23,9 @@ const (
 	headsShare = 1 << 13
 )
 
-// A trial's log needs a smaller heads quota. It holds one session, whose number of rounds is
-// bounded by the key size. With up to eleven banks, each writes less than 100 kB of heads.
+// These replace headsQuota with a lower minimum for a trial log (riskprop demo --setup). Such a log
+// holds one session, whose number of rounds is bounded by the key size. With up to eleven banks,
+// each writes less than 100 kB of heads.
 const (
 	trialHeadsQuota = 1 << 20
 	trialHeadsShare = 16
@@ -93,14 +94,14 @@ func (o *operator) partsConfig(member string) jetstream.StreamConfig {
 	return c
 }
 
-// copyConfig returns the configuration of a stream that copies member's heads; see [Retake]. By
-// setting certain headers, the member can cause all its heads to be copied again whenever a server
-// starts. The stream therefore gets twice the heads quota, to fit some duplicates and the headers
-// that the server adds.
+// copyConfig returns the configuration of a stream that copies member's heads; see [Retake]. Its
+// size limit is twice quota, to leave space for the headers that the server adds and for some
+// duplicates. A member can cause duplicates by setting message headers that make all its heads be
+// copied again whenever a server starts.
 func (o *operator) copyConfig(member, mark string, quota int64) jetstream.StreamConfig {
 	c := o.sourcingConfig(CopyStream(o.want.Name, member, mark), HeadsStream(o.want.Name, member))
 	c.MaxBytes = max(-1, 2*quota)
-	c.Metadata = nil // a repair does not record an owner for the log
+	c.Metadata = nil // copying heads must not record an owner for the log
 	return c
 }
 
@@ -115,8 +116,9 @@ func (o *operator) commonConfig() jetstream.StreamConfig {
 	return c
 }
 
-// sourcingConfig returns the configuration of a stream that copies messages from other streams. It
-// must accept repeated subjects, because a rejected message would stall its source permanently.
+// sourcingConfig returns the configuration of a stream that copies messages from other streams. The
+// stream must accept several messages per subject, because rejecting a message would permanently
+// stop the copying from that source.
 func (o *operator) sourcingConfig(name string, from ...string) jetstream.StreamConfig {
 	c := o.baseConfig(name, 0)
 	for _, source := range from {
@@ -160,9 +162,10 @@ func (o *operator) consumerConfig(reader string) jetstream.ConsumerConfig {
 	}
 }
 
-// mergeExisting returns want, adjusted to preserve settings of the existing stream: the
-// ignoredFields, the quota unless a new one is requested, any extra replicas, and all current
-// sources, including former members' streams and copies of heads streams.
+// mergeExisting returns want, adjusted to preserve settings of the existing stream: the fields in
+// ignoredFields, any extra replicas, and all current sources, including former members' streams and
+// copies of heads streams. The quota is also kept, unless a new one is requested or the common
+// stream needs to grow.
 func (o *operator) mergeExisting(want jetstream.StreamConfig, info *jetstream.StreamInfo) jetstream.StreamConfig {
 	have := info.Config
 	if o.want.Quota == 0 {

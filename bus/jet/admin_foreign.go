@@ -14,8 +14,8 @@ const recordTokens = "risk.*.*.*."
 // isForeign reports whether a stream belongs to another application. A name such as RISK does not
 // prove that the stream is part of a log, so isForeign examines its subjects and sources.
 func isForeign(c jetstream.StreamConfig) bool {
-	// The server uses the name as the default subject, including after a stream's last source is
-	// removed.
+	// A stream with no subjects or sources gets its own name as its subject, even if it once had
+	// sources. Only its settings then show whether it is part of a log.
 	if slices.Equal(c.Subjects, []string{c.Name}) {
 		return c.Duplicates != duplicateWindow || !c.DenyDelete || !c.DenyPurge
 	}

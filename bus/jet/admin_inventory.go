@@ -21,8 +21,9 @@ var ErrIncomplete = errors.New("the log is incomplete")
 // for unresponsive streams, including those of other applications.
 const listTimeout = 4*time.Second + tryTimeout
 
-// streams lists the streams of the log, and fails if the servers report one as unavailable. The
-// client library discards that report, and a cluster omits such a stream or lists it as empty.
+// streams lists the streams of the log, and fails if the servers report one as unavailable. It
+// avoids the client library's listing, which discards that report and would make an unavailable
+// stream in a cluster look missing or empty.
 func (o *operator) streams(ctx context.Context) ([]*jetstream.StreamInfo, error) {
 	all, err := o.accountStreams(ctx)
 	return o.ownStreams(all), err
@@ -96,10 +97,10 @@ func find(all []*jetstream.StreamInfo, name string) *jetstream.StreamInfo {
 	return nil
 }
 
-// checkComplete returns an error wrapping ErrIncomplete and bus.ErrNone if a listed stream depends
-// on an unlisted one. This happens because a server silently skips streams with unreadable
-// metadata. Empty member streams, such as those left by an interrupted Prepare, have no
-// dependencies.
+// checkComplete returns an error wrapping ErrIncomplete and bus.ErrNone if the given streams depend
+// on one that is not among them (see the function related). This can happen because a server
+// silently skips streams with unreadable metadata. Empty heads and parts streams, such as those
+// left by an interrupted Prepare, have no dependencies.
 func checkComplete(log string, all []*jetstream.StreamInfo) error {
 	var lost []string
 	need := func(stream string) {
@@ -123,8 +124,9 @@ func checkComplete(log string, all []*jetstream.StreamInfo) error {
 	return nil
 }
 
-// related returns the names of the common, heads and parts streams that must exist if the given
-// member stream is in use. It returns nil for other streams.
+// related returns the streams that must exist if a member's heads, parts or copy stream is in use:
+// the common stream, and that member's heads and parts streams. It returns nil for any other kind
+// of stream.
 func related(log, stream string) []string {
 	for prefix, suffix := range map[string]int{
 		HeadsStream(log, ""): 0,
@@ -160,8 +162,9 @@ func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 	return o.deleteStream(ctx, name)
 }
 
-// WrittenSince reports whether the member that wrote head to this log later wrote a head to the log
-// named other, according to the servers' clocks. Only the operator can call it.
+// WrittenSince takes the subject of a head in the log cfg.Name, and reports whether the head's
+// author later wrote a head to the other log, according to the servers' clocks. Only the operator
+// can call it.
 func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other string) (bool, error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // Stored describes a log as it exists on the servers.
 type Stored struct {
 	Bytes   int64             // total size per replica
-	Streams []StreamState     // excludes copies of heads streams
+	Streams []StreamState     // states of the common, heads and parts streams
 	Members []string          // sorted member names, including members whose streams are lost
 	Owner   map[string]string // stream metadata identifying the owner; nil if none is recorded
 
@@ -20,7 +20,9 @@ type Stored struct {
 	// stream is merely unavailable or belongs to another application.
 	Err error
 
-	placement *jetstream.Placement // the common stream's placement if set, otherwise another stream's
+	// placement selects the cluster servers that store the log. It comes from the common stream or,
+	// if unset there, from another of the log's streams.
+	placement *jetstream.Placement
 }
 
 // Logs returns the logs that have any stream on the servers, by name. Another application's stream

@@ -24,8 +24,8 @@ const (
 var (
 	// ErrOtherOwner means that a log belongs to another consortium.
 	ErrOtherOwner = errors.New("the log belongs to another consortium")
-	// ErrTwoOwners means that a log without a recorded owner has sessions of both this consortium and
-	// another. It may be used, but not claimed or deleted.
+	// ErrTwoOwners means that a log without a recorded owner has records from both this consortium
+	// and another. The log may be used, but must not be deleted, and [Claim] rejects it.
 	ErrTwoOwners = errors.New("another consortium uses the log too")
 )
 
@@ -41,7 +41,8 @@ type Owner struct {
 
 func (w *Owner) isInvited() bool { return w != nil && len(w.Invitations) > 0 }
 
-// mark returns a copy of a stream's metadata with the owner's ids added. A nil owner adds none.
+// mark returns a copy of a stream's metadata with the owner's ids added. If w is nil, it returns
+// metadata itself.
 func (w *Owner) mark(metadata map[string]string) map[string]string {
 	if w == nil {
 		return metadata
@@ -73,14 +74,14 @@ func isMarked(metadata map[string]string) bool { return metadata[ownerKeysKey] !
 type ownerRules struct {
 	owner  *Owner // if nil, any log is accepted
 	log    string
-	shared bool // the log is in a shared account
+	shared bool // whether all parties share one NATS account
 }
 
 func (l *Log) rules() ownerRules { return ownerRules{l.cfg.Owner, l.cfg.Stream, l.inSharedAccount()} }
 
 // checkMark returns an error if metadata records an owner other than r.owner. It first compares
-// invitation ids, which are stable across editions. A consortium file has neither an id nor a
-// history, so checkMark falls back to comparing the parties' keys.
+// invitation ids, which stay the same when an invitation is revised. It falls back to comparing the
+// parties' keys, because a consortium set up without an invitation has no such id.
 func (r ownerRules) checkMark(metadata map[string]string) error {
 	owner := r.owner
 	if owner == nil || !isMarked(metadata) {
@@ -102,10 +103,10 @@ func (r ownerRules) checkMark(metadata map[string]string) error {
 	return r.errOtherOwner("it was created for parties with other keys")
 }
 
-// isSameConsortium reports whether two groups with known out of total parties in common are the
-// same consortium at different times. A shared account requires a majority, because different
-// consortia there can share a bank or the operator. Generated accounts serve one consortium at a
-// time, so one party suffices.
+// isSameConsortium reports whether two sets of parties overlap enough to be the same consortium,
+// given the size of their intersection (known) and of the smaller set (total). In a shared NATS
+// account a majority is required, because different consortia can have a bank or the operator in
+// common. Per-party accounts serve one consortium at a time, so one common party suffices.
 func (r ownerRules) isSameConsortium(known, total int) bool {
 	if r.shared {
 		return 2*known > total
@@ -189,8 +190,9 @@ func (l *Log) ownershipConfigs(ctx context.Context) (streams []jetstream.StreamC
 	return streams, err
 }
 
-// checkUsable verifies the log's owner and caches a successful result. It first waits for the log
-// to exist; otherwise a retried write could land in a log that another consortium creates later.
+// checkUsable returns an error if the log belongs solely to another consortium. Success is cached.
+// It first waits for the log to exist; otherwise a retried write could land in a log that another
+// consortium creates later.
 func (l *Log) checkUsable(ctx context.Context) error {
 	if l.cfg.Owner == nil || l.usable.Load() {
 		return nil
@@ -224,8 +226,8 @@ func (l *Log) commonInfo(ctx context.Context) (*jetstream.StreamInfo, error) {
 }
 
 // Claim records cfg.Owner as the owner of an existing log, unless [Log.CheckOwner] fails. The owner
-// is stored on every stream, so that it survives the loss of any one. Only the operator can call
-// Claim.
+// is stored on the common stream and on the streams of cfg.Members, so that it survives the loss of
+// any one stream. Only the operator can call Claim.
 func Claim(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -235,7 +237,8 @@ func Claim(ctx context.Context, nc *Conn, cfg LogConfig) error {
 		return err
 	}
 	for _, name := range cfg.streamNames() {
-		if err := o.retryStream(ctx, name, func(ctx context.Context) error { return o.claimStream(ctx, name) }); err != nil {
+		err := o.retryStream(ctx, name, func(ctx context.Context) error { return o.claimStream(ctx, name) })
+		if err != nil {
 			return err
 		}
 	}

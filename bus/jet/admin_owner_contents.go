@@ -22,13 +22,16 @@ type ownerEvidence struct {
 	first    []bus.Record            // the first head of each member
 }
 
-// checkEvidence checks that e identifies r.owner as the log's owner. It prefers the signatures on
-// session heads, and falls back to the members' names and the signatures on their first heads.
+// checkEvidence returns an error if e shows that a consortium other than r.owner has used the log.
+// It checks who signed each session's round 0 heads. If that is inconclusive, it checks the
+// members' names and the signatures on their first heads.
 func (r ownerRules) checkEvidence(e ownerEvidence) error {
 	var own bool
 	var foreign string // describes what another consortium has signed
 	for _, id := range slices.Sorted(maps.Keys(e.sessions)) {
-		if len(e.sessions[id]) < 2 { // a standalone note, or a session fabricated by one member
+		// A session with a single head proves nothing: it may be a standalone note, or one member
+		// may have fabricated it.
+		if len(e.sessions[id]) < 2 {
 			continue
 		}
 		isOwn, isForeign := r.classify(e.sessions[id])
@@ -41,7 +44,8 @@ func (r ownerRules) checkEvidence(e ownerEvidence) error {
 		if !r.isSameConsortium(countCommon(e.members, known), min(len(e.members), len(known))) {
 			return r.errOtherOwner(fmt.Sprintf("its members are %.64q", e.members))
 		}
-		// With generated accounts, one member's invalid head must not lock the operator out.
+		// An unverifiable head indicates another consortium only in a shared account. With
+		// per-party accounts, one member's invalid head must not lock the operator out.
 		signed := r.countSigned(e.first)
 		own = signed > 0
 		if signed < len(e.first) && r.shared {
@@ -67,8 +71,9 @@ func (r ownerRules) classify(heads []bus.Record) (own, foreign bool) {
 	if !r.shared {
 		return signed > 0, signed == 0
 	}
-	// A single known key may belong to a bank in both consortia. A single unknown key may be a
-	// member's former key, unless the owner has an invitation, which lists all former keys.
+	// One signature by a known key is inconclusive, since that bank may be in both consortia. One
+	// by an unknown key is also inconclusive, since it may be a member's former key, unless the
+	// owner has an invitation, which lists all former keys.
 	unknown := len(heads) - signed
 	return signed > 1, unknown > 1 || (unknown == 1 && signed > 1 && r.owner.isInvited())
 }

@@ -7,13 +7,13 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// Snapshots are sent in chunks, with a window limiting how many are unacknowledged. The server
-// aborts if a chunk takes 5 s. Pings queue behind the chunks, so a full window must also drain
-// within a few seconds.
+// Snapshots are sent in chunks, and the window is the maximum number of unacknowledged chunks. The
+// server aborts a transfer that stalls for 5 s. The connection's keep-alive pings queue behind the
+// chunks, so a full window must also be transmitted within a few seconds.
 const (
 	chunkSize    = 32 << 10
-	narrowWindow = 16  // in chunks; drains in 4 s at 1 Mbit/s
-	wideWindow   = 128 // in chunks; sustains 840 Mbit/s at a 40 ms round-trip time
+	narrowWindow = 16  // unacknowledged chunks on a slow link; 4 s of data at 1 Mbit/s
+	wideWindow   = 128 // unacknowledged chunks on a fast link; 840 Mbit/s at a 40 ms round trip
 
 	// fastFillTime is the threshold for a fast link: one that delivers narrowWindow chunks in this
 	// time delivers wideWindow chunks in 4 s.
@@ -22,9 +22,9 @@ const (
 	shortRoundTrip = 5 * time.Millisecond
 )
 
-// startSnapshot requests a snapshot with a window suited to the link. The window is fixed per
-// request, so it starts with narrowWindow, and restarts a large snapshot with wideWindow if the
-// link is fast but has high latency.
+// startSnapshot requests a snapshot with a flow-control window suited to the link. The window
+// cannot change during a transfer, so startSnapshot first tries narrowWindow. If the snapshot is
+// large and the link is fast but has high latency, it starts again with wideWindow.
 func (o *operator) startSnapshot(
 	ctx context.Context, stream string,
 ) (chunks *nats.Subscription, quota int64, err error) {
@@ -55,11 +55,12 @@ func fillsQuickly(chunks *nats.Subscription) bool {
 	return false
 }
 
-// uploadPace holds the times of recent acknowledgements, which determine the upload window.
+// uploadPace holds the times of recent acknowledgements during a snapshot upload. They determine
+// how many chunks may be in flight.
 type uploadPace []time.Time
 
-// acknowledged records an acknowledgement and returns the new window: the number of chunks
-// acknowledged in the last second, clamped between narrowWindow and wideWindow.
+// acknowledged records an acknowledgement and returns how many chunks may now be in flight: the
+// number acknowledged in the last second, clamped between narrowWindow and wideWindow.
 func (p *uploadPace) acknowledged(now time.Time) int {
 	*p = append(*p, now)
 	for len(*p) > wideWindow || now.Sub((*p)[0]) > time.Second {

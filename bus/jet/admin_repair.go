@@ -25,7 +25,8 @@ func (o *operator) rewriteStreams(ctx context.Context) error {
 		return nil
 	}
 	for _, name := range o.want.streamNames() {
-		if err := o.retryStream(ctx, name, func(ctx context.Context) error { return o.rewriteStream(ctx, name) }); err != nil {
+		err := o.retryStream(ctx, name, func(ctx context.Context) error { return o.rewriteStream(ctx, name) })
+		if err != nil {
 			return err
 		}
 	}
@@ -55,20 +56,22 @@ func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 	if o.cannotOpen(err) {
 		err = o.removeConsumerFiles(ctx, reader)
 	}
-	// Consumers reserve no storage, so in a cluster this error refers to the limit on replicated
-	// (HA) assets.
+	// Consumers reserve no storage, so in a cluster codeStorageFull means that the limit on
+	// replicated streams and consumers (HA assets) has been reached.
 	if o.cluster && apiError(err).ErrorCode == codeStorageFull {
 		return errHAAssets(err)
 	}
-	if err == nil && !o.cluster { // only an update replaces damaged metadata
+	// Creating a consumer leaves damaged metadata in place, so repeat the request to force an
+	// update.
+	if err == nil && !o.cluster {
 		_, err = o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumerConfig(reader))
 	}
 	return err
 }
 
-// removeConsumerFiles removes the files of a consumer that the server cannot load, by creating and
-// deleting a direct consumer of the same name. The creation opens no files, but the deletion
-// removes them.
+// removeConsumerFiles removes the files of a consumer that the server cannot load. It creates a
+// consumer of the same name with the "direct" option, for which the server opens no files. Deleting
+// that consumer then removes the old files.
 func (o *operator) removeConsumerFiles(ctx context.Context, reader string) error {
 	request := map[string]any{"stream_name": o.want.Name, "config": map[string]any{
 		"name": reader, "direct": true, "deliver_subject": "unused", "ack_policy": "none",

@@ -16,9 +16,9 @@ import (
 
 // Restore recreates a log from saved streams, with the settings that [Prepare] gives a new log. The
 // caller must have validated the snapshots with [ReadSnapshot]. If the log exists and has records,
-// Restore changes nothing and returns an error wrapping [ErrInUse]. Probes written by riskprop
-// doctor and dry runs do not count as records. In a shared account, Restore also rejects another
-// consortium's backup with [ErrOtherOwner].
+// Restore changes nothing and returns an error wrapping [ErrInUse]. Standalone notes, such as the
+// test records of riskprop doctor and dry runs, do not prevent a restore and are deleted. In a
+// shared account, Restore also rejects another consortium's backup with [ErrOtherOwner].
 //
 // Until all streams are restored, the common stream receives no heads and the parties cannot read
 // it. If Restore is interrupted, the next call detects this and starts over.
@@ -84,8 +84,8 @@ func CheckUnused(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	return o.checkUnused(ctx, all)
 }
 
-// checkUnused returns an error if the log's streams hold records other than probes, unless they
-// belong to an unfinished restore.
+// checkUnused returns an error wrapping ErrInUse if the log's streams hold records that do not
+// match probeSubject. A partly restored log is considered unused.
 func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo) error {
 	if slices.ContainsFunc(all, func(s *jetstream.StreamInfo) bool { return isRestoring(s.Config) }) {
 		return nil
@@ -98,12 +98,13 @@ func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo)
 	return nil
 }
 
-// probeSubject matches the subjects of test records: the head that riskprop doctor or a dry run
-// writes in a separate session, and the part that doctor adds.
+// probeSubject matches the subjects of the test records that riskprop doctor and dry runs write. It
+// also matches other standalone notes, such as a bank's announcement that it is ready for a month,
+// because their subjects have the same form.
 var probeSubject = regexp.MustCompile(`\.risk\.note-[0-9a-f]{12}\.keygen\.0\.(all\.[^.]+\.head|probe\.[^.]+\.0)$`)
 
-// onlyProbes reports whether every message ever written to s is a probe. It returns false if it
-// cannot tell.
+// onlyProbes reports whether every message ever written to s has a subject that matches
+// probeSubject. It returns false if it cannot tell.
 func (o *operator) onlyProbes(ctx context.Context, s *jetstream.StreamInfo) bool {
 	const maxProbes = 5000 // bounds the size of the server's response
 	var info jetstream.StreamInfo
@@ -130,8 +131,8 @@ func (o *operator) clear(ctx context.Context) error {
 	if err := o.checkUnused(ctx, all); err != nil {
 		return err
 	}
-	// Delete the common stream, which has the shortest name, last. If deletion is interrupted, its
-	// restore marker shows that the remaining streams may be deleted.
+	// Sort by decreasing name length, so that the common stream is deleted last. That stream marks
+	// a log as partly restored, which lets the next Restore finish an interrupted deletion.
 	slices.SortFunc(all, func(a, b *jetstream.StreamInfo) int {
 		return len(b.Config.Name) - len(a.Config.Name)
 	})
@@ -196,8 +197,9 @@ func clusterStarting(err error) bool {
 	return errors.Is(err, nats.ErrNoResponders) || (api.ErrorCode == codeNoPeers && !isOutOfStorage(api))
 }
 
-// sendFirstChunk sends chunk, retrying while subject has no responders. In a cluster, the reply
-// that names the subject can arrive before the connected server has learned of the subscription.
+// sendFirstChunk sends the first chunk of a snapshot, retrying while subject has no responders. In
+// a cluster, the server that we are connected to may not yet know that the restoring server has
+// subscribed to subject.
 func (o *operator) sendFirstChunk(ctx context.Context, subject string, chunk []byte) error {
 	wait, cancel := context.WithTimeout(ctx, maxStall)
 	defer cancel()
