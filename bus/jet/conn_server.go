@@ -36,10 +36,10 @@ func requireVersion(version string, minor, patch int, purpose string) *Problem {
 }
 
 // versionProblem returns a Problem if the server version is too old. Every log needs stream
-// metadata (2.10). A member with its own account also needs consumer resets (2.14), and a server
-// that does not drop the reply to a cross-account reset (2.14.4). In a cluster, dropped replies are
-// only a warning: they affect just the server that leads the consumer, and Tail tries each server
-// in turn.
+// metadata (2.10). A member with its own account also needs consumer resets (2.14).
+//
+// Before 2.14.4, the server that leads a consumer drops the reply to a reset from another account.
+// In a cluster this is only a warning, because Tail can connect to another server.
 func versionProblem(version string, member, cluster bool) *Problem {
 	if !member {
 		return requireVersion(version, 10, 0, "a log needs")
@@ -68,7 +68,7 @@ func CheckSnapshots(nc *Conn) error {
 func CheckServer(nc *Conn, size int) []*Problem { return serverProblems(nc, size, inSharedAccount(nc)) }
 
 func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem) {
-	err := nc.Flush() // the account's max_payload arrives after the login
+	err := nc.Flush() // wait for the account's max_payload, which the server sends after the login
 	version := nc.ConnectedServerVersion()
 	if err != nil || version == "" {
 		return nil // the next request reports the outage

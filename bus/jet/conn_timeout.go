@@ -19,8 +19,8 @@ const (
 	// maxTransit limits the total duration of a request, including network transit. Without a
 	// deadline, nats.go would apply its default of 5 s.
 	maxTransit = 10 * time.Minute
-	// maxIdle is how long a connection may be idle before it is closed. It covers two ping
-	// intervals.
+	// maxIdle is how long a connection may be idle before it is closed. It is slightly longer than
+	// two ping intervals, so the replies to pings keep a healthy connection open.
 	maxIdle = pingsUnanswered*pingInterval + 2*time.Second
 )
 
@@ -33,13 +33,14 @@ const (
 func (l *Log) withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, maxTransit)
 	ctx, expire := context.WithCancelCause(ctx)
-	prompt := min(timeout, 500*time.Millisecond) // most replies arrive sooner, which saves the ping
+	// Delay the first call to barrier, so that a request that is answered quickly costs no ping.
+	prompt := min(timeout, 500*time.Millisecond)
 	timer := time.AfterFunc(prompt, func() {
 		l.barrier(ctx)
 		if sleep(ctx, timeout-prompt) {
 			l.barrier(ctx)
 		}
-		sleep(ctx, 100*time.Millisecond) // nats.go dispatches answers on another goroutine
+		sleep(ctx, 100*time.Millisecond) // let nats.go dispatch a reply that has just arrived
 		expire(context.DeadlineExceeded)
 	})
 	return ctx, func() {
@@ -56,7 +57,9 @@ func (l *Log) barrier(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxTransit)
 	defer cancel()
-	go func() { // a ping that races with a disconnect would wait for the next connection
+	// Stop waiting if the connection drops. A ping sent just as it drops would otherwise block
+	// until the client reconnects.
+	go func() {
 		for sleep(ctx, time.Second) && l.nc.IsConnected() {
 		}
 		cancel()

@@ -17,10 +17,11 @@
 // server does not reply in time, or a cluster is electing a leader, Append retries for up to
 // [Config].RetryFor.
 //
-// While the connection is down, no attempt is made, so retries do not collect in the reconnect
-// buffer of a borrowed connection. An attempt that races with the disconnect can still be buffered,
-// and arrive after Append has failed. Callers allow for that anyway, because a write whose
-// acknowledgement is lost has the same effect, and a late copy cannot replace a record.
+// Append does not publish while the connection is down, so retries do not collect in the reconnect
+// buffer of a connection shared with other code (see [Config].Borrowed). A publish that races with
+// the disconnect can still be buffered, and be stored after Append has failed. Callers must already
+// handle this case, because a lost acknowledgement has the same effect. A late publish cannot
+// replace an existing record.
 //
 // # Reading
 //
@@ -34,7 +35,7 @@
 //
 // The operator has no consumer. Its Tail requests heads in batches by sequence number, and then
 // polls every second for new ones. On nats-server 2.10 to 2.12 the other parties also poll, which
-// requires a shared account.
+// requires all parties to share one NATS account.
 //
 // After an interruption, Tail first checks that the log still has the last head that it handled,
 // byte for byte, and otherwise returns bus.ErrRollback.
@@ -65,11 +66,11 @@
 //
 // # Permissions
 //
-// Package bus/serverconf lists what the members, the auditor and the operator must be permitted to
-// do, and generates a server configuration with it. In a shared account all parties use
+// Package bus/serverconf lists the permissions that the members, the auditor and the operator need,
+// and generates a server configuration that grants them. In a shared account all parties use
 // [DefaultAPIPrefix], and the server restricts none of them. No function changes or deletes a
-// stream of another application, whatever its name. The streams' metadata record which consortium
-// a log belongs to, see [Owner]. Call [Log.CheckOwner] before changing or deleting a log.
+// stream of another application, whatever its name. The streams' metadata record which consortium a
+// log belongs to; see [Owner]. Call [Log.CheckOwner] before changing or deleting a log.
 //
 // A program needs only [Log], to monitor a party's connection. The rest is exported for riskprop's
 // own commands. Programs should start at [riskprop/party/riskprop].
@@ -91,8 +92,8 @@ import (
 
 // Prefixes of the subjects of the JetStream API.
 const (
-	DefaultAPIPrefix = "$JS.API"  // in the account that owns the streams
-	MemberAPIPrefix  = "RISK.API" // in a member's account, as configured by bus/serverconf
+	DefaultAPIPrefix = "$JS.API"  // used in the NATS account that owns the streams
+	MemberAPIPrefix  = "RISK.API" // used in a member's own account, as configured by bus/serverconf
 )
 
 // Forever is a value of RetryFor that outlasts any outage.
@@ -111,11 +112,13 @@ type Config struct {
 	Auditor   bool   // the party is read-only and has no streams of its own
 	Operator  bool   // the party has no streams or consumer, and reads from the log's own account
 	APIPrefix string // prefix of the JetStream API; DefaultAPIPrefix if empty
-	Owner     *Owner // if not nil, Append refuses another consortium's log; needs DefaultAPIPrefix
+	// Owner, if not nil, identifies the party's consortium, and makes Append refuse to write to
+	// another consortium's log. It requires DefaultAPIPrefix.
+	Owner *Owner
 
 	// Borrowed means that the connection is also used by other code, and may have any options. The
-	// handle then sets no handler on it, and never makes it reconnect. With DefaultAPIPrefix, it
-	// assumes a shared account.
+	// handle then installs no handlers on the connection and never forces a reconnect. If APIPrefix
+	// is DefaultAPIPrefix, the handle also assumes that all parties share one NATS account.
 	Borrowed bool
 
 	// RetryFor is how long Append and Get retry before giving up, and how long Tail waits for its
@@ -151,34 +154,36 @@ func (c Config) withDefaults() Config {
 
 // Stats holds a handle's cumulative counters.
 type Stats struct {
-	Noise   uint64 // messages that Tail skipped because this module cannot have written them
+	Noise   uint64 // number of messages that Tail skipped because of an invalid subject or size
 	Rebuilt uint64 // times that Tail tried to resume after an interruption
 	Retries uint64 // retried requests, such as those of Append and Get
 }
 
 // Log is one party's handle on a log. It is safe for concurrent use.
 type Log struct {
-	nc           *nats.Conn
-	js           jetstream.JetStream
-	cfg          Config
-	guard        *guard
-	inFlight     chan struct{} // semaphore that limits concurrent Appends
-	reads        *partWindow
-	writes       *partWindow
-	absences     absences
-	cache        headCache
-	damage       atomic.Pointer[damage] // nil unless Tail is stuck at a gap
-	idleOn       atomic.Uint64          // reconnect count + 1 while Tail waits at the end of the log; otherwise 0
+	nc       *nats.Conn
+	js       jetstream.JetStream
+	cfg      Config
+	guard    *guard
+	inFlight chan struct{} // semaphore that limits concurrent Appends
+	reads    *partWindow
+	writes   *partWindow
+	absences absences
+	cache    headCache
+	damage   atomic.Pointer[damage] // non-nil while Tail is blocked by an undeliverable message
+	// idleOn identifies the connection on which Tail is waiting at the end of the log, as the
+	// reconnect count plus 1. It is 0 if Tail is not waiting there. See Current.
+	idleOn       atomic.Uint64
 	ignored      atomic.Uint64
 	rebuilt      atomic.Uint64
 	retries      atomic.Uint64
 	outages      Outages
 	underway     pendingHeads
-	usable       atomic.Bool               // checkUsable has succeeded
+	usable       atomic.Bool               // checkUsable has succeeded and need not be repeated
 	unreplicated atomic.Bool               // the log is in a cluster but has only one replica
-	lastReceived atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
-	// behind is the time since which one of this party's heads has been missing from the common
-	// stream, or nil if none is overdue.
+	lastReceived atomic.Pointer[time.Time] // time of Tail's latest message from the server, or nil
+	// behind is non-nil while one of this party's heads is overdue in the common stream. It holds
+	// the time at which the wait for that head began.
 	behind atomic.Pointer[time.Time]
 
 	sawOldServer atomic.Bool // a server older than 2.14 was seen; see usesPolling

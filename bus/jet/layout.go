@@ -11,8 +11,8 @@ import (
 // is "risk", the fifth is the recipient, and the sixth is the member that wrote the record.
 const Subjects = "risk.*.*.*.*.*.*"
 
-// A NATS message's subject consists of one of these prefixes, the log name and the record's
-// subject.
+// A record is stored under a NATS subject made of one of these prefixes, the log name and the
+// record's own subject.
 const (
 	HeadsPrefix = "heads."
 	PartsPrefix = "parts."
@@ -29,8 +29,8 @@ const (
 // HeadsStream returns the name of the stream that holds a member's heads.
 func HeadsStream(log, member string) string { return log + "-HEADS-" + member }
 
-// CopyStream returns the name of a stream that holds a copy of member's heads; see [Retake]. mark
-// is a suffix unique to each copy.
+// CopyStream returns the name of a stream that holds a copy of member's heads; see [Retake]. The
+// mark argument is a suffix that is unique to each copy.
 func CopyStream(log, member, mark string) string { return log + "-COPY-" + member + "-" + mark }
 
 const markLength = 8

@@ -13,8 +13,8 @@ import (
 	"riskprop/bus"
 )
 
-// quotaExceeded is the text that identifies a codeStoreFailed error as an exceeded quota, which has
-// no error code of its own.
+// quotaExceeded is the text of the server's error when a stream has reached its quota. The text
+// must be matched because the error code, codeStoreFailed, has other causes too.
 const quotaExceeded = "maximum bytes exceeded"
 
 // Error codes that the server returns for a publish to a subject that already holds a message.
@@ -24,7 +24,8 @@ const (
 	codeWrongSequenceRace jetstream.ErrorCode = 10164 // another publish is in progress
 )
 
-// ErrFull means that a member has used up the storage quota set by the operator.
+// ErrFull means that a member has used up the storage quota set by the operator, or that the log's
+// NATS account has reached its storage limit.
 var ErrFull = errors.New(
 	"this member has used up its quota on the log: ask the operator to raise it (riskprop log create --quota)")
 

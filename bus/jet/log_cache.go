@@ -13,8 +13,9 @@ import (
 // Tail.
 const maxCached = 512 << 20
 
-// headCache holds a prefix of the common stream. A consumer cannot filter by session, so without
-// it every Tail would download all earlier sessions. It is safe for concurrent use.
+// headCache caches the heads of the common stream, in order from the first. A consumer cannot
+// filter by session, so without the cache every Tail would download the heads of all earlier
+// sessions. A headCache is safe for concurrent use.
 type headCache struct {
 	mu      sync.Mutex
 	records []bus.Record // records[i].Seq is i+1; elements are never modified
@@ -44,14 +45,16 @@ func (c *headCache) clear() {
 	c.records, c.size = nil, 0
 }
 
-// skipCached starts a new reader at the end of the cache.
+// skipCached positions a new reader after the cached heads, so that it does not download them
+// again. replayCached delivers them later.
 func (r *reader) skipCached() {
 	r.cached = r.log.cache.prefix()
 	r.last = uint64(len(r.cached))
 }
 
-// replayCached delivers the cached records if the last one equals stored, the log's record at the
-// same sequence number. Otherwise it discards the cache.
+// replayCached checks the last cached record against stored, which is the server's record with the
+// same sequence number. It delivers the cached records if the two match, and discards the cache
+// otherwise.
 func (r *reader) replayCached(stored bus.Record) error {
 	last := r.cached[len(r.cached)-1]
 	if stored.Subject != last.Subject || !stored.Time.Equal(last.Time) || !bytes.Equal(stored.Data, last.Data) {

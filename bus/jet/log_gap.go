@@ -10,8 +10,9 @@ import (
 // ErrDamaged means that a server cannot deliver a message that it has stored.
 var ErrDamaged = errors.New("the log is damaged")
 
-// A delivery can be lost in transit or preempted by another process of the same party, so a missing
-// message is reported as damaged only after maxMisses misses over at least maxMissing.
+// A message can be lost in transit, or missed because another process of the same party moved the
+// consumer. Unless the server provably skipped the message, the log is therefore reported as
+// damaged only after maxMisses failed attempts that span at least maxMissing.
 const (
 	maxMisses  = 3
 	maxMissing = 5 * time.Second
@@ -23,16 +24,19 @@ type gap struct {
 	misses int
 }
 
-// damage is an outage caused by the undeliverable message seq of the common stream.
+// damage is an outage caused by a message of the common stream that the server cannot deliver. seq
+// is that message's sequence number.
 type damage struct {
 	Outage
 	seq uint64
 }
 
 // recordMiss records that the message the reader needs was not delivered, and schedules a consumer
-// reset to request it again. skipped means that the server provably never sent it. Readers must not
-// skip a gap, or they would disagree on the order of the log. recordMiss returns an error once the
-// damage has lasted for Config.RetryFor.
+// reset to request it again. Readers must not skip a message, or they would disagree on the order
+// of the log.
+//
+// The caller sets skipped if the server provably never sent the message; the log is then marked as
+// damaged at once. recordMiss returns an error when the damage has lasted for Config.RetryFor.
 func (r *reader) recordMiss(skipped bool) error {
 	r.synced = false
 	r.gap.misses++
@@ -60,7 +64,8 @@ func (r *reader) recordMiss(skipped bool) error {
 	return nil
 }
 
-// markIntact clears the reader's gap and any damage recorded at or before seq.
+// markIntact resets the reader's count of missed deliveries. It also clears the handle's damage
+// report if that concerns a sequence number up to seq.
 func (r *reader) markIntact(seq uint64) {
 	r.gap = gap{}
 	if d := r.log.damage.Load(); d != nil && d.seq <= seq {

@@ -19,8 +19,7 @@ const (
 // errIgnored means that the subject holds a message that this module cannot have written.
 var errIgnored = errors.New("ignored a message of invalid size")
 
-// Get implements bus.Log. It also returns bus.ErrNone for an ignored message, see the package
-// comment.
+// Get implements bus.Log. It also returns bus.ErrNone if the stored message has an invalid size.
 func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) {
 	if err := bus.CheckSubject(subject); err != nil {
 		return nil, err
@@ -53,7 +52,8 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 // record, and also errIgnored if the stored message has an invalid size.
 //
 // The server's reply includes the message's stored headers, so a writer can hide its own message by
-// making it look like a status reply. This gains the writer nothing over not writing the message.
+// making it look like a status reply. This is harmless, because the writer could equally have
+// withheld the message.
 func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
 	m, err := l.lastMessage(ctx, at)
 	if err != nil {

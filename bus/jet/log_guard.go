@@ -12,7 +12,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// violationPoll is how often a waiting operation checks a borrowed connection's last error.
+// violationPoll is how often a running operation checks for permission violations when
+// Config.Borrowed is set.
 const violationPoll = 100 * time.Millisecond
 
 // guard cancels operations that the server denies. The server reports permission violations
@@ -21,7 +22,7 @@ type guard struct {
 	inbox string // error text that identifies a denied subscription to one of our reply inboxes
 
 	nc       *nats.Conn
-	borrowed bool // poll nc.LastError, because the error handler belongs to the caller
+	borrowed bool // the caller owns nc's error handler, so the guard polls nc.LastError instead
 
 	mu           sync.Mutex
 	ops          map[*guardedOp]struct{}
@@ -40,11 +41,18 @@ type guardedOp struct {
 // each error on to the previous handler.
 func newGuard(nc *nats.Conn, borrowed bool) *guard {
 	prefix := cmp.Or(nc.Opts.InboxPrefix, strings.TrimSuffix(nats.InboxPrefix, "."))
-	if borrowed && !nc.Opts.UseOldRequestStyle { // the caller may have other subjects under the prefix
+	// Other code on a borrowed connection may subscribe under the same inbox prefix, so match only
+	// the inbox that nats.go uses for replies to requests.
+	if borrowed && !nc.Opts.UseOldRequestStyle {
 		reply := nc.NewRespInbox()
 		prefix = reply[:strings.LastIndex(reply, ".")]
 	}
-	g := &guard{nc: nc, borrowed: borrowed, inbox: `Subscription to "` + prefix + ".", ops: make(map[*guardedOp]struct{})}
+	g := &guard{
+		nc:       nc,
+		borrowed: borrowed,
+		inbox:    `Subscription to "` + prefix + ".",
+		ops:      make(map[*guardedOp]struct{}),
+	}
 	if borrowed {
 		return g
 	}
@@ -69,7 +77,9 @@ func (g *guard) handleViolation(err error) {
 	}
 	g.last = err
 	report := err.Error()
-	if strings.Contains(report, g.inbox) { // lasts until a reconnect, since nats.go subscribes once per connection
+	// nats.go subscribes to its reply inbox once per connection, so a denial lasts until the next
+	// reconnect. Save the error for later operations.
+	if strings.Contains(report, g.inbox) {
 		setting := "inbox_prefix"
 		if g.borrowed {
 			setting = "nats.CustomInboxPrefix"

@@ -20,9 +20,9 @@ import (
 // four seconds without one.
 const leaderLease = 3 * time.Second
 
-// usesPolling reports whether the handle reads by polling instead of resetting its consumer. It
-// stays true once an old server has been seen, because polling also works on the newer servers of a
-// partly upgraded cluster.
+// usesPolling reports whether the handle must poll for heads because a server older than 2.14
+// cannot reset its consumer. The result stays true once such a server has been seen, since polling
+// also works on the newer servers of a partly upgraded cluster.
 func (l *Log) usesPolling() bool {
 	version := l.nc.ConnectedServerVersion() // empty while reconnecting
 	if l.cfg.APIPrefix == DefaultAPIPrefix && version != "" && requireVersion(version, 14, 0, "") != nil {
@@ -112,15 +112,15 @@ func (r *reader) pollOnce(ctx context.Context) error {
 		return err
 	}
 	r.verified = true
-	if r.last < r.end { // a different leader replied and has fewer messages
+	if r.last < r.end { // the leader has changed since findEnd, and the new one has fewer messages
 		r.resetBackoff.pause(ctx)
 	}
 	return r.reportEnd()
 }
 
-// findEnd sets r.end to the common stream's last sequence number. After a reconnect, a late reply
-// or a re-creation of the stream, the reader must verify its last message again, and Log.Current is
-// false until it has.
+// findEnd sets r.end to the common stream's last sequence number. If the client has reconnected,
+// the reply was late or the stream was recreated, findEnd clears r.verified. Log.Current is then
+// false until the reader has checked that the log still holds the last handled message.
 func (r *reader) findEnd(ctx context.Context) error {
 	l := r.log
 	silence := time.AfterFunc(maxSilence, func() { l.idleOn.Store(0) })

@@ -15,13 +15,13 @@ import (
 	"riskprop/bus"
 )
 
-// pollBatch is the number of messages that a polling reader requests at once. With heads of maximum
-// size, this puts 20 MB in flight, less than a consumer would.
+// pollBatch is the maximum number of messages that a polling reader requests at once. With heads of
+// maximum size, a batch is about 20 MB, which is less than a JetStream consumer may have in flight.
 const pollBatch = 256
 
-// poll is the read loop for the operator, which has no consumer and whose account may be at its
-// consumer limit. The common stream does not allow direct gets, so poll requests messages from its
-// leader by sequence number.
+// poll is the read loop for the operator, which has no consumer. It does not create one, because
+// the account may be at its consumer limit. The common stream does not allow direct gets, so poll
+// requests messages from the stream's leader by sequence number.
 func (r *reader) poll(ctx context.Context) error {
 	r.needCaughtUp = true
 	for {

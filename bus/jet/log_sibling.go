@@ -17,7 +17,7 @@ import (
 // has a leader.
 const (
 	electionTime   = 12 * time.Second
-	electionSpread = 3 * time.Second // allowed delay between two logs electing their first leaders
+	electionSpread = 3 * time.Second // time allowed for a log's election if another log already responds
 )
 
 // Sibling returns the party's handle on another log, over the same connection.
@@ -28,11 +28,12 @@ func (l *Log) Sibling(name string) *Log {
 	return other
 }
 
-// Answers reports whether the log exists, by probing the streams of members. For a missing stream,
-// most servers reply "no responders" immediately and some do not reply. A cluster that is starting
-// up behaves the same way, and only a party in the log's account can ask which case applies. Any
-// other party keeps probing a cluster for several seconds, and gets an error if no log has ever
-// replied on this connection.
+// Answers reports whether the log exists, by probing the head streams of the given members.
+//
+// A failed probe is ambiguous: a missing stream and a cluster that is still starting both yield "no
+// responders" or no reply. A party in the log's own account resolves this by looking up the common
+// stream. Other parties cannot, so in a cluster they keep probing for several seconds. Answers then
+// returns an error if neither this log nor a sibling has ever replied to a probe.
 //
 // In a shared account, an invitation may name a log that belongs to another consortium. Answers
 // reports false for such a log.
@@ -102,8 +103,8 @@ func (l *Log) probe(ctx context.Context, members []string) (bool, error) {
 	return false, cmp.Or(ctx.Err(), translate(l.nc.FlushTimeout(tryTimeout)))
 }
 
-// exists reports whether the common stream exists. A negative result is reliable, because a cluster
-// replies "not found" only when it has a leader.
+// exists reports whether the common stream exists. A result of false with a nil error is reliable,
+// because a cluster replies "not found" only when it has a leader.
 func (l *Log) exists(ctx context.Context) (bool, error) {
 	err := l.persist(ctx, func(ctx context.Context) error {
 		_, err := l.js.Stream(ctx, l.cfg.Stream)

@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// absences records when Get first found each subject empty since the last quorum check. It is safe
-// for concurrent use.
+// absences tracks how long Get has been finding no record under each subject. It is cleared
+// whenever Get checks that the server has a quorum, and is safe for concurrent use.
 type absences struct {
 	mu    sync.Mutex
 	since map[string]time.Time
 }
 
-// observe records that subject is empty and reports whether it has been for at least maxMissing. If
-// so, it clears all recorded absences.
+// observe is called when Get finds no record under subject. It reports whether the record has been
+// missing for at least maxMissing, and if so clears the entries for all subjects.
 func (a *absences) observe(subject string) bool {
 	const maxSubjects = 1 << 14
 	a.mu.Lock()
@@ -30,16 +30,17 @@ func (a *absences) observe(subject string) bool {
 	return lasting
 }
 
-// needsQuorum reports whether Get should check for a quorum before trusting that subject is empty.
-// A server that is cut off from its cluster keeps serving direct gets from its stale replica.
+// needsQuorum reports whether Get should check that the server has a quorum before concluding that
+// there is no record under subject. A server that is cut off from its cluster keeps serving direct
+// gets from its stale replica.
 func (l *Log) needsQuorum(subject string) bool {
 	hasConsumer := l.lastReceived.Load() != nil
 	return hasConsumer && InCluster(l.nc) && l.absences.observe(subject)
 }
 
-// awaitQuorum waits until the connected server is part of a quorum, switching servers if necessary.
-// Unless the handle uses polling, it tests this by resetting the party's consumer to its current
-// position, a no-op that must be replicated.
+// awaitQuorum waits, for up to Config.RetryFor, until the connected server is part of a quorum. It
+// may switch servers. A polling handle tests for a quorum with currentInfo. Other handles reset the
+// party's consumer to its current position, which changes nothing but needs a quorum to succeed.
 func (l *Log) awaitQuorum(ctx context.Context) error {
 	if l.usesPolling() {
 		_, err := l.currentInfo(ctx)

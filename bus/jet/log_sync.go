@@ -92,8 +92,8 @@ func (r *reader) reset(ctx context.Context) error {
 }
 
 // subscribe subscribes to the consumer's deliveries and moves the consumer to the last handled
-// message. It first parks the consumer at the end of the log; otherwise the server would send up to
-// 32 MB from the old position.
+// message. Before subscribing, it moves the consumer to the end of the log; otherwise the server
+// would send up to 32 MB from the old position.
 func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetResponse, error) {
 	// A reset to 0 does not move the consumer. It is the only way a member is permitted to get the
 	// consumer's info.
@@ -128,11 +128,12 @@ func (r *reader) unsubscribe() {
 	r.sub, r.previous = nil, nats.SequencePair{}
 }
 
-// findOwnHead looks up the last head that this party wrote before Tail started. Tail delays
-// caughtUp until it has seen that head, because a restarted server can briefly report an outdated
-// end of the log, and a party must not forget what it has published. The lookup is repeated before
-// each reset until the reader has handled a message, because a partitioned server can return stale
-// heads for several seconds.
+// findOwnHead looks up the last head that this party wrote, and stores it in r.own. Tail does not
+// call caughtUp until it has received that head. Otherwise a restarted server that briefly reports
+// an outdated end of the log could make the party overlook a head that it has already published.
+//
+// The lookup is repeated before each consumer reset until the reader has handled a message, because
+// a partitioned server can return stale heads for several seconds.
 func (r *reader) findOwnHead(ctx context.Context) error {
 	l := r.log
 	if (r.last > 0 && r.cached == nil) || l.cfg.Auditor {

@@ -29,7 +29,7 @@ const (
 	stalledHeader = "Nats-Consumer-Stalled" // subject on which a stalled consumer expects a flow control reply
 )
 
-// errLost means that deliveries were late or incomplete, so the reader must reset its consumer.
+// errLost means that expected messages of a stream are late or missing. A retry may succeed.
 var errLost = errors.New("reading was interrupted")
 
 // Tail implements bus.Log.
@@ -88,10 +88,10 @@ type reader struct {
 	record   func(bus.Record) error
 	caughtUp func() error
 	sub      *nats.Subscription // subscription to the consumer's deliveries; non-nil while synced
-	cached   []bus.Record       // cached messages to deliver once the last of them is verified
+	cached   []bus.Record       // cached heads, held back until the last one is found to match the log
 
-	last         uint64          // all messages up to this sequence number were handled
-	digest       []byte          // SHA-256 of the data of the last message
+	last         uint64          // sequence number of the last message handled or cached
+	digest       []byte          // SHA-256 of the last handled message's data
 	seen         map[string]bool // subjects seen so far that match filter, for skipping duplicates
 	end          uint64          // server's latest estimate of the number of messages in the log
 	own          ownHead
@@ -109,7 +109,7 @@ type reader struct {
 
 	gap        gap
 	previous   nats.SequencePair // sequence numbers of the previous delivery; zero after a reset
-	diverted   bool              // another process has moved the consumer past the next message
+	diverted   bool              // another process has moved the consumer ahead of this reader
 	rewound    bool              // another process has moved the consumer back to messages already handled
 	leader     string            // name of the server that leads the consumer; empty outside a cluster
 	replicated bool              // the stream has replicas on other servers
@@ -160,7 +160,8 @@ func (r *reader) reportEnd() error {
 	return nil
 }
 
-// atEnd reports whether the reader has handled every message that it knows of.
+// atEnd reports whether the reader has verified its position and handled every message that it
+// knows of, including this party's own last head.
 func (r *reader) atEnd() bool { return r.verified && r.last >= r.end && r.own.seen }
 
 // receive waits for the next message and handles it.
@@ -185,8 +186,8 @@ func (r *reader) receive(ctx context.Context) error {
 	if err := r.handle(m, meta); err != nil {
 		return err
 	}
-	// If messages arrive but the reader makes no progress, the consumer is serving another process
-	// of this party and must be reset.
+	// If messages keep arriving but none is the one that this reader needs, reset the consumer.
+	// Another process of this party may have moved it.
 	if (!r.verified || r.last < r.end) && time.Since(r.lastProgress) > maxSilence {
 		if r.synced && meta.Sequence.Stream > r.last {
 			return r.recordMiss(false)
@@ -241,13 +242,14 @@ func (r *reader) handleStatus(m *nats.Msg) error {
 	case err != nil:
 		r.ackFlowControl(m)
 	case last > r.last, last == r.last && !r.verified:
-		// A message was missed. A flow control reply would only release the messages after the gap.
+		// A message was missed. Do not reply to flow control, which would only make the server send
+		// more of the later messages.
 		return r.recordMiss(false)
 	case stalled: // paused by flow control
 		r.ackFlowControl(m)
 	case last < r.last:
 		r.synced = false
-	case last < r.end: // delivery paused for another reason, or r.end was overestimated
+	case last < r.end: // delivery stopped before the expected end, or r.end was too high
 		return r.recordMiss(false)
 	default: // the reader is at the end of the log
 		r.end, r.rewound = last, false
@@ -275,7 +277,8 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	seq := meta.Sequence.Stream
 	r.end = seq + meta.NumPending
 	next, isHead := r.recordOf(m, meta)
-	// Consumer sequence numbers are contiguous, and restart at 1 after each reset.
+	// Check whether this delivery came directly after that of message r.last, with none lost in
+	// between. Consumer sequence numbers are contiguous, and restart at 1 after each reset.
 	follows := r.previous.Consumer > 0 &&
 		r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
@@ -291,12 +294,14 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 		}
 		r.verified = true
 		return nil
-	case !r.verified || seq <= r.last: // sent before the last sync, or for another process of this party
+	// Ignore messages sent before the last consumer reset, or for another process of this party.
+	case !r.verified || seq <= r.last:
 		return nil
 	case r.diverted:
-		// Another process has parked the consumer and is about to rewind it. A reset now would
-		// interrupt that process, so wait. If it does not rewind far enough, a heartbeat or
-		// maxSilence ends the wait.
+		// Another process has moved the consumer to the end of the log and is about to move it back
+		// (see subscribe). A reset now would interrupt that process, so wait. If the needed message
+		// does not arrive, the reader resets the consumer on the next heartbeat or after
+		// maxSilence.
 		return nil
 	case seq > r.last+1, !isHead:
 		if r.last == 0 { // a delivery for another process, sent before this reader's first sync
@@ -315,8 +320,8 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 
 // recordOf converts m to a record and reports whether m's subject has this log's prefix for heads.
 func (r *reader) recordOf(m *nats.Msg, meta *nats.MsgMetadata) (bus.Record, bool) {
-	// Rely on the subject, which is the one that the member's stream accepted. The headers are
-	// controlled by the member and cannot be trusted.
+	// Use the message's subject, which the server checked when the member published it. The headers
+	// are controlled by the member and cannot be trusted.
 	subject, isHead := strings.CutPrefix(m.Subject, HeadsPrefix+r.log.cfg.Stream+".")
 	return bus.Record{Seq: meta.Sequence.Stream, Subject: subject, Data: m.Data, Time: meta.Timestamp}, isHead
 }

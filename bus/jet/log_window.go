@@ -7,13 +7,14 @@ import (
 )
 
 const (
-	// The initial window is small enough for a 1 Mbit/s link. With 512 KiB parts, the maximum
-	// window covers the bandwidth-delay product of 1 Gbit/s at 60 ms.
+	// The window is the number of parts that may be transferred concurrently in one direction. Its
+	// initial size suits a 1 Mbit/s link. With 512 KiB parts, its maximum covers the
+	// bandwidth-delay product of 1 Gbit/s at 60 ms.
 	initialWindow = 2
 	maxWindow     = 16
-	// windowTime is the target time for transferring a full window. It is short because heads and
-	// pings queue behind the parts, and a server drops a client that cannot receive its backlog
-	// within write_deadline (10 s by default).
+	// windowTime is the target time for transferring all the parts that may be in flight at once.
+	// It is short because heads and pings queue behind the parts, and a server drops a client that
+	// cannot receive its queued data within write_deadline (10 s by default).
 	windowTime = time.Second
 	// bulkSize is the minimum record size for which transfer time is a useful measure of bandwidth.
 	bulkSize = 256 << 10
@@ -61,8 +62,8 @@ func (w *partWindow) acquire(ctx context.Context) (release func(size int, answer
 		took := time.Since(begun)
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		// Scale the elapsed time to a full window, so that an underused window does not grow too
-		// large.
+		// Estimate how long the transfer would have taken with w.size transfers in flight.
+		// Otherwise, quick transfers on a lightly loaded link would raise the limit too far.
 		fast := answered && took*time.Duration(w.size) < windowTime*time.Duration(inFlight)
 		switch {
 		case w.size > 1 && (!answered || took > 2*windowTime):

@@ -117,8 +117,8 @@ func connectionLimitError(err error) error {
 	return nil
 }
 
-// explainJWTRefusal adds a likely cause to err, a failed JWT login. The server gives no reason, so
-// it checks whether the token returned by read has expired.
+// explainJWTRefusal adds a likely cause to err, the error from a failed JWT login. The server gives
+// no reason, so explainJWTRefusal calls read to get the token and checks whether it has expired.
 func explainJWTRefusal(read func() (string, error), err error) error {
 	token, _ := read()
 	_, rest, _ := strings.Cut(token, ".")
@@ -200,8 +200,8 @@ func errHAAssets(err error) error {
 		askAdmin+"raise it, or delete old logs (riskprop forget); then run riskprop log create", ErrLimit, err)
 }
 
-// isOutOfStorage reports whether api means that there is too little disk space for a stream. A
-// cluster reports this as codeNoPeers, so the description is checked too.
+// isOutOfStorage reports whether the error api indicates too little disk space for a stream. A
+// cluster reports this with the general code codeNoPeers, so the description is checked too.
 func isOutOfStorage(api jetstream.APIError) bool {
 	return api.ErrorCode == codeNoRoom || strings.Contains(api.Description, "insufficient storage")
 }

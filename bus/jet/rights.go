@@ -9,7 +9,7 @@ import (
 )
 
 // Rights holds a party's permissions as reported by the server. It lets callers check a permission
-// without attempting a forbidden operation, which the server would report as an attack.
+// without attempting a forbidden operation, which the server would log as a permission violation.
 type Rights struct {
 	log         *Log
 	allow, deny []string // subject patterns for publishing; an empty allow list permits anything not denied

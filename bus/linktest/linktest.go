@@ -39,8 +39,8 @@ type direction struct {
 }
 
 const (
-	// backlog is how far ahead data is queued for transmission. It keeps the link busy when a
-	// goroutine wakes up late.
+	// backlog is the amount of data, measured in transmission time, that is read ahead and queued.
+	// The queue keeps the link busy when a goroutine wakes up late.
 	backlog = 50 * time.Millisecond
 	// segmentTime and maxSegment limit the transmission time and size of each forwarded segment.
 	segmentTime = 5 * time.Millisecond

@@ -8,7 +8,7 @@
 //
 // The package uses no clocks or timers. Appending a head wakes any waiting Tail, and heads are
 // ordered by when Append acquired the store's lock. Parts also consume sequence numbers, so the
-// heads' numbers have gaps, which any bus.Log may have.
+// heads' numbers have gaps, as bus.Log permits.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].

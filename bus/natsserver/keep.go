@@ -15,17 +15,17 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// keptName names the directory that holds a keeper's hard links. It is a sibling of each account's
-// "streams" directory.
+// keptName is the name of the directory in which a keeper stores hard links to stream files. Each
+// account has its own, next to its "streams" directory.
 const keptName = "riskprop.kept"
 
 // storeRemedy is the advice appended to the error when a store cannot be opened.
 const storeRemedy = "check that the server's user owns every file of the store, " +
 	"and that the disk works and has free space"
 
-// keeper protects a store against nats-server, which deletes any stream that it fails to open,
-// either at startup or when the stream is recreated. The keeper holds hard links to each stream's
-// files until the server has loaded the stream. It is safe to interrupt at any step.
+// keeper prevents data loss when nats-server deletes a stream that it fails to open, which it does
+// at startup and when the stream is recreated. The keeper holds hard links to each stream's files
+// until the server has loaded the stream. Its methods can safely be interrupted at any point.
 type keeper struct {
 	root   string // the store's JetStream folder
 	logger zerolog.Logger
@@ -46,8 +46,8 @@ func counterpart(folder, parent string) string {
 	return filepath.Join(folder, "..", "..", parent, filepath.Base(folder))
 }
 
-// keep checks that the store is writable, resolves any links left by an earlier start, and
-// hard-links the files of all streams. The server must not be running.
+// keep checks that the store is writable, calls restore to handle any hard links left by an earlier
+// start, and then hard-links the files of all streams. The server must not be running.
 func (k keeper) keep() error {
 	if err := os.MkdirAll(k.root, 0o700); err != nil {
 		return err
@@ -115,8 +115,9 @@ func checkWritable(path string, entry fs.DirEntry) error {
 	return file.Close()
 }
 
-// restore recovers deleted streams from their hard links. It removes the links of intact streams
-// and moves aside the links of replaced streams. The server must not be running.
+// restore recovers deleted streams from their hard links, and removes the links of intact streams.
+// If a stream now holds different data, its old files are saved in a riskprop.replaced-<time>
+// directory. The server must not be running.
 func (k keeper) restore() error {
 	for _, kept := range k.folders(keptName) {
 		stream := counterpart(kept, "streams")
@@ -165,8 +166,8 @@ func isLoaded(ns *server.Server, account, stream string) bool {
 	return slices.ContainsFunc(info.Streams, func(s server.StreamDetail) bool { return s.Name == stream })
 }
 
-// containsBlocks reports whether the stream directory folder exists and holds a hard link to every
-// non-empty message block file in the stream directory other.
+// containsBlocks compares two stream directories. It reports whether the first exists and holds a
+// hard link to every non-empty message block file in the second.
 func containsBlocks(folder, other string) (bool, error) {
 	blocks, err := os.ReadDir(filepath.Join(other, "msgs"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -187,7 +188,7 @@ func containsBlocks(folder, other string) (bool, error) {
 	return err == nil, nil
 }
 
-// move renames the hard-link directory kept, creating the destination's parent if necessary.
+// move renames a directory of hard links, creating the destination's parent if necessary.
 func move(kept, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
@@ -196,7 +197,7 @@ func move(kept, to string) error {
 	return os.Rename(kept, to)
 }
 
-// drop deletes the hard-link directory kept.
+// drop deletes a stream's directory of hard links.
 func drop(kept string) error {
 	defer os.Remove(filepath.Dir(kept)) // removes the parent only if it is empty
 	return os.RemoveAll(kept)

@@ -20,15 +20,15 @@ type logger struct {
 
 	mu          sync.Mutex
 	fatals      []error
-	windowStart time.Time      // start of the current one-minute window
-	counts      map[string]int // occurrences of each message in the current window
+	windowStart time.Time      // when counts was last reset
+	counts      map[string]int // occurrences of each message since windowStart
 }
 
 // maxLinesPerSecond limits the combined rate of logged warnings and errors.
 const maxLinesPerSecond = 50
 
-// maxRepeats limits how often the same warning or error is logged per minute. A rejected server or
-// party retries several times a second.
+// maxRepeats limits how often the same warning or error is logged per minute. Without it, a
+// rejected server or party would flood the log by reconnecting several times a second.
 const maxRepeats = 3
 
 // maxDistinctMessages bounds the size of logger.counts, since clients control part of the message
@@ -41,7 +41,10 @@ var variableFields = regexp.MustCompile(`:[0-9]+|[0-9]+ms`)
 
 func newLogger(to zerolog.Logger) *logger {
 	named := to.With().Str("component", "nats-server").Logger()
-	return &logger{to: named, sampled: named.Sample(&zerolog.BurstSampler{Burst: maxLinesPerSecond, Period: time.Second})}
+	return &logger{
+		to:      named,
+		sampled: named.Sample(&zerolog.BurstSampler{Burst: maxLinesPerSecond, Period: time.Second}),
+	}
 }
 
 // Noticef logs at level info.
@@ -69,7 +72,8 @@ func (l *logger) Errorf(format string, v ...any) {
 func (l *logger) report(line func() *zerolog.Event, text string) {
 	key := variableFields.ReplaceAllString(text, "")
 	l.mu.Lock()
-	if now := time.Now(); l.counts == nil || now.Sub(l.windowStart) >= time.Minute || len(l.counts) > maxDistinctMessages {
+	if now := time.Now(); l.counts == nil || now.Sub(l.windowStart) >= time.Minute ||
+		len(l.counts) > maxDistinctMessages {
 		l.windowStart, l.counts = now, make(map[string]int)
 	}
 	l.counts[key]++
