@@ -15,7 +15,7 @@ type chain struct {
 	bases  [][]uint64 // base of each term; initially aliases the input vector, which is never modified
 	memory []uint64   // storage for updated bases, one residue per term
 	out    []uint64   // product of the factors completed so far
-	empty  bool       // whether out is still the empty product, 1
+	empty  bool       // true until the first factor is stored in out
 }
 
 // term represents chain.bases[base] raised to a non-zero weight.
@@ -24,8 +24,9 @@ type term struct {
 	base   int
 }
 
-// halvingRatio is the minimum ratio between the two largest weights at which a chain halves the
-// larger one instead of subtracting the smaller.
+// halvingRatio decides how a chain reduces its largest weight. If that weight is at least
+// halvingRatio times the second largest, it is halved. Otherwise the second largest is subtracted
+// from it.
 const halvingRatio = 3
 
 // start resets c to compute the product of v[index[i]]^weights[i] into out.
@@ -75,14 +76,15 @@ func (c *chain) next() (z, x, y []uint64) {
 	return nil, nil, nil
 }
 
-// replace points c.bases[base] at the chain's own storage and returns it, so that the base can be
-// updated without modifying the input.
+// replace points c.bases[base] at its space in c.memory and returns that slice, so that the caller
+// can write a new base without modifying the input vector. The old value is not copied.
 func (c *chain) replace(base int) []uint64 {
 	c.bases[base] = c.memory[base*len(c.out) : (base+1)*len(c.out)]
 	return c.bases[base]
 }
 
-// lower reduces the largest weight to weight, and removes its term if weight is 0.
+// lower replaces the largest weight in the heap with the given smaller value. If the new weight is
+// 0, the term is removed.
 func (c *chain) lower(weight uint64) {
 	c.heap[0].weight = weight
 	if weight == 0 {

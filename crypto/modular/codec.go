@@ -11,17 +11,18 @@ import (
 // Codec encodes residues modulo a square N² for further computation in another process. They stay
 // in Montgomery form, which avoids the conversions in [Vector.Append] and [Ring.Decode].
 //
-// With Montgomery radix 2^r, a residue x is encoded as two big-endian numbers a, b < 2N with a +
-// b·N ≡ x·2^r, each padded to the length of 2N. The encoding is not unique, so it is unsuitable for
-// hashing or comparison. A Codec is immutable and safe for concurrent use.
+// With Montgomery radix 2^r, a residue x is encoded as two big-endian numbers a, b < 2N such that
+// a+b·N ≡ x·2^r. Each is padded to the length of 2N. The encoding is not unique, so it is
+// unsuitable for hashing or comparison. A Codec is immutable and safe for concurrent use.
 type Codec struct {
 	ring    *Ring
 	limit   []byte  // 2N in big-endian form: the exclusive bound on encoded numbers
 	in, out *Vector // radix conversion factors for decoding and encoding; nil for the ring's native radix
 }
 
-// numberBuffer holds one half of a pair in big-endian form, padded so that even the top digit can
-// be accessed as a 64-bit word. On every backend, a digit spans at most eight bytes.
+// numberBuffer holds one of the two big-endian numbers that encode a residue. It has extra space at
+// the front so that every digit, including the most significant, can be accessed as a 64-bit word.
+// On every backend, a digit spans at most eight bytes.
 type numberBuffer [MaxBits/16 + 128]byte
 
 // Radix returns the base-2 logarithm of the ring's native Montgomery radix, for which a [Codec]

@@ -4,15 +4,16 @@ import "math/big"
 
 // combReader fetches the [FixedBase] table entries needed by several packs of exponents.
 //
-// Some engines look up several packs at the cost of one. If there are too few packs to fill a
-// lookup, the reader prefetches entries for upcoming columns, so small batches cost no more per
-// exponent.
+// On some backends, one table lookup returns the entries for several packs. If the batch has too
+// few packs to use them all, the same lookup also fetches the entries for the following columns, so
+// that small batches cost no more per exponent.
 type combReader struct {
-	f       *FixedBase
-	w       *worker
-	secret  *secrets
-	packs   int
-	buffers []uint64 // results of the most recent lookups, with space for one per block
+	f      *FixedBase
+	w      *worker
+	secret *secrets
+	packs  int
+	// buffers holds fetched table entries. It has space for one lookup's results per table block.
+	buffers []uint64
 }
 
 // reader returns a combReader for exps, which must fit in maxCombPacks packs. It takes lookupPacks
@@ -26,14 +27,15 @@ func (f *FixedBase) reader(w *worker, exps []*big.Int) combReader {
 	return r
 }
 
-// entries returns the table entries for pack p at column place of block. The caller must visit each
-// block's columns in descending order, and all packs consecutively within a column. The result may
-// be overwritten, and is valid until the next call.
+// entries returns the table entries that pack p needs for one column; place is the column's index
+// within the given block. The caller must visit each block's columns in descending order, and all
+// packs consecutively within a column. The caller may modify the result, which is valid until the
+// next call.
 func (r *combReader) entries(block, place, p int) []uint64 {
 	w, width := r.w, r.w.e.lookupPacks
 	buffer := r.buffers
-	// Blocks need separate buffers only if a lookup spans several columns. Otherwise they share
-	// one, which stays in the CPU cache.
+	// If a lookup can fetch entries for later columns, each block needs its own buffer to keep
+	// them. Otherwise all blocks share one buffer, which stays in the CPU cache.
 	if r.packs%width != 0 {
 		buffer = buffer[block*width*w.size:]
 	}
@@ -44,8 +46,8 @@ func (r *combReader) entries(block, place, p int) []uint64 {
 	return w.pack(buffer, served%width)
 }
 
-// indices returns the table indices for one lookup, starting with pack p at column place of block.
-// If the lookup runs past the block's column 0, that column is repeated as unused padding.
+// indices returns the table indices for one lookup, which starts at the position that was passed to
+// entries. If the lookup extends past the block's column 0, it is padded by repeating that column.
 func (r *combReader) indices(block, place, p int) []uint64 {
 	c, lanes := r.f.shape, r.w.e.lanes
 	for i := range r.w.e.lookupPacks {
@@ -58,7 +60,8 @@ func (r *combReader) indices(block, place, p int) []uint64 {
 	return r.w.lookups
 }
 
-// column returns the digit formed by the bits of exponent l in the given column of c.
+// column returns the table index formed by one column of exponent l, when the exponent's bits are
+// arranged in the matrix described by c. See [FixedBase].
 func (x *secrets) column(l int, c comb, column int) uint64 {
 	var digit uint64
 	value := x.value[l*x.words:][:x.words]

@@ -7,22 +7,26 @@ import (
 )
 
 // context holds a modulus and its precomputed constants for each lane of an engine. The lanes'
-// moduli may differ. A residue x is stored in Montgomery form, as x·R mod m with R =
-// 2^(digitBits·digits) (Montgomery, "Modular multiplication without trial division", 1985). The
-// engine determines which representative of x·R is stored. Rings with a square modulus use a
-// variant; see pairs.go.
+// moduli may differ.
+//
+// A residue x is stored in Montgomery form, as x·R mod m, where R = 2^(digitBits·digits)
+// (Montgomery, "Modular multiplication without trial division", 1985). The stored value need not be
+// below m; its bound depends on the engine. A ring modulo a square N² sets m = N and stores each
+// residue as a pair of numbers; see pairs.go.
 type context struct {
 	e        *engine
 	digits   int      // digits per residue
 	size     int      // words per pack
-	words    int      // 64-bit words per residue outside Montgomery form
+	words    int      // 64-bit words per residue in ordinary (non-Montgomery) form
 	m        []uint64 // pack holding each lane's modulus
 	unpacked []uint64 // m in the kernels' layout; see engine.unpack
 	k0       []uint64 // -1/m mod 2^digitBits, one word for each lane
 	toForm   []uint64 // pack of R² mod m (R³ mod m² for pairs), for converting to Montgomery form
-	one      []uint64 // pack of ones in Montgomery form
-	plainOne []uint64 // pack of plain ones, for converting from Montgomery form
-	offset   []uint64 // pack that keeps pair reductions non-negative; set only for pairs, whose modulus is m²
+	one      []uint64 // pack with the Montgomery form of 1 in every lane
+	plainOne []uint64 // pack with the integer 1 in every lane, for converting from Montgomery form
+	// offset keeps intermediate values non-negative in a ring with a square modulus; see pairs.go.
+	// It is nil for other contexts.
+	offset []uint64
 	// The remaining fields are used only by a Ring's context, where all lanes share one modulus.
 	oneResidue []uint64 // 1 in Montgomery form, as a single residue
 	pool       sync.Pool
@@ -103,7 +107,7 @@ func (c *context) setLane(pack []uint64, l int, words []uint64) {
 	}
 }
 
-// digitAt returns the 64 bits starting at offset bit of the little-endian number in words.
+// digitAt returns 64 bits of the little-endian number in words, starting at the given bit offset.
 func digitAt(words []uint64, bit int) uint64 {
 	k, shift := bit/64, bit%64
 	var digit uint64
@@ -116,8 +120,8 @@ func digitAt(words []uint64, bit int) uint64 {
 	return digit
 }
 
-// lane writes the number in lane l of pack to words, least significant word first. The number must
-// fit.
+// lane copies the number in lane l of pack into the slice words, least significant word first. The
+// slice must be long enough.
 func (c *context) lane(words, pack []uint64, l int) {
 	k, have := 0, 0
 	var word uint64
@@ -160,8 +164,8 @@ func (c *context) subtractModulus(pack []uint64) (subtracted [maxLanes]uint64) {
 	return subtracted
 }
 
-// wordsOf writes x to words, least significant word first, and returns words. x must be
-// non-negative and must fit.
+// wordsOf stores x in the given slice, least significant word first, and returns the slice. x must
+// be non-negative, and the slice must be long enough.
 func wordsOf(words []uint64, x *big.Int) []uint64 {
 	clear(words)
 	for i, w := range x.Bits() {

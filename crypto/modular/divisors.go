@@ -10,7 +10,7 @@ import (
 
 const (
 	dividendBlock = 16 // number of dividend words reduced per step
-	divisorBits   = 59 // maximum modulus length; (dividendBlock+2)·2^59 < 2^64, so no sum overflows
+	divisorBits   = 59 // maximum bit length of divisor.m; (dividendBlock+2)·2^59 < 2^64, so sums cannot overflow
 	maxPrimeBits  = 50
 )
 
@@ -27,7 +27,7 @@ type Divisors struct {
 	packs  []divisorPack // used instead of moduli and primes on the ifma backend
 }
 
-// divisor is a product m of consecutive primes.
+// divisor holds a product m of consecutive primes and the constants for reducing numbers modulo m.
 type divisor struct {
 	powers   [dividendBlock]uint64 // powers[j] = 2^(64·j) mod m
 	next     uint64                // 2^(64·(dividendBlock+1)) mod m; scales the previous block's remainder
@@ -101,8 +101,8 @@ func inverseOfWord(odd uint64) uint64 {
 }
 
 // Coprime reports, for each number in ns, whether it is divisible by none of d's primes. It panics
-// unless all numbers are positive. It is not constant-time, but the time spent on a number that
-// passes depends only on its length.
+// unless all numbers are positive. It is not constant-time, because it stops testing a number once
+// it finds a divisor. For a number with no such divisor, timing reveals only its length.
 func (d *Divisors) Coprime(ns []*big.Int) []bool {
 	requireAll(ns, positive, "number %d must be positive")
 	out := make([]bool, len(ns))
@@ -144,8 +144,8 @@ func (d *Divisors) divide(out []bool, ns []*big.Int) {
 	}
 }
 
-// reduce returns a 64-bit value congruent to words·2^-64 modulo d.m. A prime factor of d.m divides
-// the result if and only if it divides the input.
+// reduce returns a 64-bit value congruent to x·2^-64 modulo d.m, where x is the little-endian
+// number in words. A prime factor of d.m divides the result if and only if it divides x.
 func (d *divisor) reduce(words []uint64) uint64 {
 	var r uint64
 	for at := len(words) - dividendBlock; at >= 0; at -= dividendBlock {
@@ -162,8 +162,8 @@ func (d *divisor) reduce(words []uint64) uint64 {
 		}
 		low, carry = bits.Add64(low, low2, 0)
 		high, _ = bits.Add64(high, high2, carry)
-		// Montgomery reduction: this product's low word equals low, so only the high words need
-		// subtracting.
+		// Montgomery reduction: subtract a multiple of m that has the same low word as the sum. The
+		// low words cancel, so only the high words are subtracted.
 		quotient, _ := bits.Mul64(low*d.inverse, d.m)
 		r = high - quotient + d.m
 	}

@@ -1,7 +1,7 @@
 // Package modular implements batched modular arithmetic. It determines the speed of the whole
 // system: the expensive operations of threshold Paillier are modular exponentiations and products
-// of them, and they come in batches of thousands. Every operation therefore takes a batch and
-// distributes it over all cores. The results do not depend on the number of cores.
+// of them, and they come in batches of thousands. The arithmetic functions therefore take a batch
+// and distribute it over the available cores. The results do not depend on the number of cores.
 //
 // # Where to start
 //
@@ -22,10 +22,11 @@
 //
 // # Conventions
 //
-// Vectors, rings and fixed bases are immutable and safe for concurrent use. Arguments are neither
-// modified nor retained, so they can be the same or overlap. Invalid arguments that only a
-// programming error can produce, such as vectors of different rings or lengths, panic on the
-// caller's goroutine with the prefix "modular:". Invalid data from other parties gives an error:
+// Vectors, rings and fixed bases are immutable and safe for concurrent use, except that
+// [Buffer.Put] can change a vector returned by [Buffer.Vector]. Operands are neither modified nor
+// retained, so they can be the same or overlap. Invalid arguments that only a programming error can
+// produce, such as vectors of different rings or lengths, cause a panic on the caller's goroutine,
+// with a message that starts with "modular:". Invalid data from other parties results in an error:
 // [ErrLength], or an [ElementError] that wraps [ErrRange] or [ErrNotUnit].
 //
 // # Backends

@@ -10,8 +10,9 @@ import (
 var (
 	// ErrLength means that the length of an encoding is not a multiple of the residue width.
 	ErrLength = errors.New("length is not a multiple of the residue width")
-	// ErrRange means that an encoded residue is not below the modulus, so the encoding is not
-	// canonical.
+	// ErrRange means that an encoded number is too large. [Ring.Decode] requires numbers below the
+	// modulus, so that its encoding is canonical. A [Codec] for the modulus N² requires numbers
+	// below 2N.
 	ErrRange = errors.New("value is not below the modulus")
 	// ErrNotUnit means that a residue shares a factor with the modulus and has no inverse.
 	ErrNotUnit = errors.New("value shares a factor with the modulus")

@@ -92,9 +92,10 @@ func slidingWindow(bitLen int) int {
 	return best
 }
 
-// ExpSecret raises every residue to the same secret exponent 0 <= e < 2^bits, where bits is public.
-// It panics if e is out of range. Running time and memory accesses depend only on bits: the
-// exponentiation uses fixed windows and selects each power by reading the whole table.
+// ExpSecret raises every residue to the same secret exponent 0 <= e < 2^bits. The bound 2^bits is
+// public. ExpSecret panics if e is out of range. Running time and memory accesses depend on the
+// bound, but not on the values of e or the residues: the exponentiation uses fixed windows and
+// selects each power by reading the whole table.
 func (v *Vector) ExpSecret(e *big.Int, bits int) *Vector {
 	require(nonNegative(e) && e.BitLen() <= bits, "secret exponent is not in [0, 2^%d)", bits)
 	if bits == 0 {
@@ -130,7 +131,7 @@ func fixedWindow(e *engine, bitLen, digits int) int {
 
 // secrets holds a secret exponent for each lane.
 type secrets struct {
-	bits  int // public bound on the length of the exponents
+	bits  int // public upper bound on the bit length of the exponents
 	words int // words per exponent
 	value []uint64
 }

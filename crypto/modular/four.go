@@ -12,8 +12,8 @@ import (
 //	e = Σ_{k<K} (d_k - D/2)·2^(wk) + d_K·2^(wK)
 //
 // Multiplying by 4^(d - D/2) = 2^(2d-D) is a shift by 2d bits followed by a one-digit Montgomery
-// reduction. Each window therefore costs w squarings and a single row of digit products, instead of
-// a full multiplication.
+// reduction. Each window therefore costs w squarings plus a step that is linear in the length of
+// the modulus, instead of w squarings plus a full multiplication.
 
 // allFour reports whether all bases are 4.
 func allFour(bases []*big.Int) bool {
@@ -32,9 +32,13 @@ func (c *class) expFour(out []*big.Int, element element) {
 	window := bits.Len(uint(e.digitBits/2)) - 1
 	digits := ceilDiv(c.expBits, window)
 	one := big.NewInt(1)
-	offsets := new(big.Int).Lsh(one, uint(window*digits)) // D/2·(2^(wK) - 1)/(2^w - 1)
+	// Adding offsets = D/2·(2^(wK) - 1)/(2^w - 1) to an exponent adds D/2 to each of its K digits.
+	// See the comment at the top of this file.
+	offsets := new(big.Int).Lsh(one, uint(window*digits))
 	offsets.Sub(offsets, one).Quo(offsets, big.NewInt(1<<window-1)).Mul(offsets, big.NewInt(int64(e.digitBits/2)))
-	start := new(big.Int).Lsh(one, uint(e.digitBits)) // 4^(D/2), which cancels the -D/2 bias of the first shift
+	// Every shift divides by 4^(D/2), but the top digit has no offset to make up for that. Starting
+	// from 4^(D/2) instead of 1 compensates.
+	start := new(big.Int).Lsh(one, uint(e.digitBits))
 	started := func(i int) (base, exp, mod *big.Int) {
 		_, exp, mod = element(i)
 		return start, exp, mod

@@ -10,9 +10,10 @@ import (
 // as 10 to 15 multiplications on the portable backend, and more on the others.
 const inverseBlock = 128
 
-// NonUnit returns the position of the first residue that shares a factor with m, such as 0, or -1
-// if all residues are units. It is optimized for the case that all are units, which costs one
-// product and one gcd. It is not constant-time.
+// NonUnit returns the index of the first residue that is not invertible, or -1 if there is none.
+// Such a residue, for example 0, shares a factor with the modulus. NonUnit is fastest when all
+// residues are invertible: it then multiplies them together and computes one gcd. It is not
+// constant-time.
 func (v *Vector) NonUnit() int {
 	if v.productIsUnit() {
 		return -1
@@ -64,8 +65,8 @@ func (v *Vector) Inverse() (*Vector, error) {
 	return out, nil
 }
 
-// inverseScratch is the number of scratch packs that invert needs in addition to its prefix
-// products.
+// inverseScratch is the number of scratch packs to reserve for worker.invert, in addition to one
+// for each pack of input.
 const inverseScratch = 7
 
 // invert writes the inverses of the input residues to out and reports whether all were invertible.

@@ -13,9 +13,9 @@ import (
 // ExpBatch panics. Results share no memory with the arguments.
 //
 // The exponents may be secret. Elements whose moduli have the same number of digits are computed
-// together, with exponents padded to the longest among them. The running time depends on that
-// length, on the moduli, and on any bases that need reducing. ExpBatch is faster if all bases are
-// 4.
+// together, and their exponents are padded to the length of the longest. The running time depends
+// on that length, on the moduli, and on any bases outside [0, mods[i]). A faster algorithm is used
+// if every base is 4.
 func ExpBatch(bases, exps, mods []*big.Int) []*big.Int {
 	return expBatch(selected(), bases, exps, mods)
 }

@@ -88,8 +88,9 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 	return parts.join(segments, s.Rows())
 }
 
-// Bounds on the row length, in terms, above which a row is split into segments. Shorter segments
-// cost more per term, and longer ones need more scratch memory.
+// minSegment and maxSegment bound the length limit that Sums.segments chooses. A row with more
+// terms than that limit is split. Shorter segments cost more per term, and longer ones need more
+// scratch memory.
 const (
 	minSegment = 32
 	maxSegment = 2048
@@ -100,8 +101,8 @@ type segment struct{ row, from, to int }
 
 func (g segment) terms() int { return g.to - g.from }
 
-// segments splits long rows so that the terms can be spread evenly over lanes, the total lane count
-// of all cores. Every row yields at least one segment.
+// segments splits the rows of s into segments short enough to be spread evenly over the given
+// number of lanes, which is the total for all cores. Every row yields at least one segment.
 func (s Sums) segments(lanes int) []segment {
 	share := max(minSegment, ceilDiv(len(s.Index), lanes))
 	limit := ceilDiv(share, ceilDiv(share, maxSegment))

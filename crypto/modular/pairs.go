@@ -2,10 +2,11 @@ package modular
 
 import "math/big"
 
-// A residue x modulo a square N² is stored as a pair (a, b) of numbers modulo N, with x·R ≡ a +
-// b·N. This is the Montgomery form written in base N (Dorais and Klyve, "A Wieferich prime search
-// up to 6.7·10^15", 2011). Multiplying two pairs takes three multiplications and two reductions of
-// N-sized numbers, whereas full-size residues cost the equivalent of four of each:
+// A residue x modulo a square N² is stored as a pair (a, b) of numbers modulo N such that x·R ≡
+// a+b·N, where R is the Montgomery radix. This is the Montgomery form written in base N (Dorais and
+// Klyve, "A Wieferich prime search up to 6.7·10^15", 2011). Multiplying two pairs takes three
+// multiplications and two reductions of N-sized numbers, whereas full-size residues cost the
+// equivalent of four of each. With s = a·d + b·c:
 //
 //	(a + b·N)·(c + d·N) ≡ a·c + (a·d + b·c)·N
 //	a·c + q·N = z·R                                   q is the quotient of the reduction
@@ -17,14 +18,15 @@ import "math/big"
 // R is at least 16·N, and a and b stay below 2N. The exact value of a matters, not just a mod N, so
 // code that subtracts N from a must add 1 to b.
 
-// spareBits is the minimum headroom above the bit length of N. It ensures that R >= 16·N.
+// spareBits is the minimum number of bits, beyond the length of N, in each half of a pair. It
+// ensures that the Montgomery radix R is at least 16·N.
 const spareBits = 4
 
 // ofPairs returns a variant of e that stores residues modulo a square as pairs.
 func (e *engine) ofPairs() *engine {
 	p, s := *e, e.steps
 	p.pairs = true
-	p.selectCost = 1.6 * e.selectCost // the cost is relative to multiplication, which is faster for pairs
+	p.selectCost = 1.6 * e.selectCost // the unit of cost is one multiplication, which is faster for pairs
 	p.digits = func(bits int) int { return 2 * e.digits(ceilDiv(bits, 2)+spareBits) }
 	p.scratch = func(digits int) int { return (2*s.columns + 4) * digits / 2 * e.lanes }
 	p.mul = func(z, x, y []uint64, o *operands) {
@@ -52,7 +54,8 @@ func (s *steps) memory(o *operands) (t, sum, work []uint64) {
 	return o.t[:size], o.t[size : 2*size], o.t[2*size:]
 }
 
-// reducePair sets z to (t + sum·2^shift·N)/R.
+// reducePair sets z to the pair that represents (t + sum·2^shift·N)/R mod N². It overwrites t and
+// sum.
 func (s *steps) reducePair(z, t, sum []uint64, shift uint64, o *operands) {
 	n := len(z) / 2
 	s.reduce(z[:n], t, o)
@@ -68,8 +71,9 @@ func (w *worker) split(z []uint64) {
 	w.e.steps.reducePair(z, t, sum, 0, &w.ops)
 }
 
-// join converts the pair in each lane of z from Montgomery form to a number below N². The two
-// reductions yield at most N and N+2, so each needs only one conditional subtraction.
+// join converts the pair in each lane of z from Montgomery form to an ordinary number below N².
+// After Montgomery reduction, the first half of the pair is at most N and the second at most N+2,
+// so subtracting N at most once fully reduces each.
 func (w *worker) join(z []uint64) {
 	s, n := &w.e.steps, len(z)/2
 	t, sum, work := s.memory(&w.ops)
@@ -83,7 +87,9 @@ func (w *worker) join(z []uint64) {
 	load(t, z[:n], nil)
 	s.reduce(z[:n], t, &w.ops)
 	over := w.subtractModulus(z[:n])
-	load(sum, z[n:], over[:w.e.lanes]) // add the carry times R, since the reduction divides by R
+	// In lanes where N was subtracted from the first half, the second half must grow by 1. Add R
+	// here, because the reduction divides by R.
+	load(sum, z[n:], over[:w.e.lanes])
 	s.subtract(sum, t[:n], w.ops.offset, 0)
 	s.reduce(z[n:], sum, &w.ops)
 	w.subtractModulus(z[n:])
@@ -101,7 +107,7 @@ func rootOf(m *big.Int) *big.Int {
 	return root
 }
 
-// pairContext returns a context for the ring modulo the square of root.
+// pairContext returns a context for arithmetic modulo root², with residues stored as pairs.
 func pairContext(e *engine, root *big.Int) *context {
 	square := new(big.Int).Mul(root, root)
 	c := newContext(e.ofPairs(), square.BitLen())

@@ -41,8 +41,8 @@ func (v *Vector) Product() *big.Int {
 	return v.At(0)
 }
 
-// productOfBlocks splits v into blocks of productBlock packs and returns each block's product in r,
-// which must be v.ring or v.ring.root.
+// productOfBlocks splits v into blocks of productBlock packs and returns a vector with the product
+// of each block. The products are computed in the ring r, which must be v.ring or v.ring.root.
 func (v *Vector) productOfBlocks(r *Ring) *Vector {
 	c := r.context
 	run := productBlock * c.e.lanes

@@ -14,8 +14,9 @@ type Ring struct {
 	words   []uint64 // m as 64-bit words, least significant first
 	width   int
 	context *context
-	// root is the ring modulo N if m = N², and nil otherwise. The first half of a pair (see
-	// pairs.go) is a valid residue of root.
+	// root is the ring modulo N if m = N², and nil otherwise. A residue modulo N² is stored as two
+	// numbers (see pairs.go), the first of which can be used directly as a residue of this smaller
+	// ring.
 	root *Ring
 }
 
@@ -105,8 +106,8 @@ func storeMin(x *atomic.Int64, value int64) {
 	}
 }
 
-// setBytes converts the big-endian number in bytes to words, least significant word first. The
-// number must fit.
+// setBytes converts a big-endian byte string to 64-bit words, least significant word first. The
+// destination slice must be long enough.
 func setBytes(words []uint64, bytes []byte) {
 	clear(words)
 	for k := 0; len(bytes) > 0; k++ {

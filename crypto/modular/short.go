@@ -12,12 +12,13 @@ import (
 //	∏ a·(1 + c·N) ≡ (∏ a)·(1 + N·Σc)
 //
 // Computing c needs an inversion, so it is worthwhile only for fixed-base tables. A short table
-// entry stores a in its first half and -c·R² mod N in its second. Because of the negation, the
-// quotient-subtraction step can accumulate the sum, and one reduction gives Σc in Montgomery form.
+// entry stores a in its first half and -c·R² mod N in its second. The value is negated so that the
+// sum can be accumulated with steps.subtract. One reduction then gives Σc in Montgomery form.
 
-// shorten converts the table entries of comb c to short form in place, and reports whether it did.
-// The entries must be invertible and stored as pairs, and N must be long enough for Σc to be
-// reduced; otherwise they are left unchanged.
+// shorten converts the entries of a FixedBase table with dimensions c to the short form described
+// above, in place, and reports whether it did. It leaves them unchanged if the modulus is not a
+// square N², if an entry is not invertible, or if N is too small for the sum from addShort to be
+// reduced.
 func shorten(entries *Vector, c comb) bool {
 	root := entries.ring.root
 	if root == nil || root.m.BitLen() < c.depth+bits.Len(uint(c.blocks))+3 {
@@ -41,7 +42,7 @@ func shorten(entries *Vector, c comb) bool {
 	return true
 }
 
-// mulShort multiplies z by the first half of a short entry.
+// mulShort multiplies z by the half-length factor of a table entry that shorten has converted.
 func (w *worker) mulShort(z, entry []uint64) {
 	s, n := &w.e.steps, len(z)/2
 	t, sum, work := s.memory(&w.ops)
@@ -50,11 +51,12 @@ func (w *worker) mulShort(z, entry []uint64) {
 	s.reducePair(z, t, sum, 0, &w.ops)
 }
 
-// lazySums is the number of short entries that addShort accumulates between carry propagations.
+// lazySums is the maximum number of table entries that addShort sums before it propagates carries.
 const lazySums = 32
 
-// addShort accumulates the second half of a short entry in total. For block 0 it first doubles
-// total, to match the squaring of the running product that precedes that block.
+// addShort adds the coefficient c of a short table entry, a·(1 + c·N), to total. For block 0 it
+// first doubles total: the caller squares its running product before that block, and squaring 1 +
+// c·N doubles c.
 func (w *worker) addShort(total, entry []uint64, block int) {
 	s, shift := &w.e.steps, uint64(0)
 	if block%lazySums == 0 {
@@ -75,7 +77,8 @@ func (w *worker) mulTotal(z, total, factor []uint64) {
 	_, _, work := s.memory(&w.ops)
 	s.carry(factor, total)
 	s.load(total, factor)
-	// w.one[:n] is R mod N, which the reduction divides out, so this adds w.one[n:] to the result.
+	// Build the pair for 1 + N·Σc, which is w.one with Σc added to its second half. The reduction
+	// divides by R, so that half, w.one[n:], is first multiplied by w.one[:n] = R mod N.
 	s.add(total, w.one[:n], w.one[n:], work)
 	s.reduce(factor[n:], total, &w.ops)
 	copy(factor, w.one[:n])

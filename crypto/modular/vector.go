@@ -10,13 +10,13 @@ import (
 //
 //   - adx and portable round the modulus length up to a multiple of 64 bits, plus up to two words
 //     if the modulus is a square.
-//   - ifma rounds it up to a multiple of 520 bits (1,040 for a square) and stores 52-bit digits in
-//     64-bit words: 640 bytes for a 4,096-bit modulus.
+//   - ifma adds a few spare bits, rounds up to a multiple of 520 bits (1,040 for a square), and
+//     stores 52-bit digits in 64-bit words: 640 bytes for a 4,096-bit modulus.
 //   - avx2 stores 56-bit digits: 592 bytes for a 4,096-bit modulus.
 type Vector struct {
 	ring  *Ring
 	n     int
-	words []uint64 // n consecutive residues; never modified, so vectors can share them
+	words []uint64 // n consecutive residues; may be shared with other vectors or a Buffer
 }
 
 // Ring returns the ring of the residues.
@@ -28,7 +28,7 @@ func (v *Vector) Len() int { return v.n }
 // residue returns the digits of residue i.
 func (v *Vector) residue(i int) []uint64 { return v.residues(i, i+1) }
 
-// residues returns the digits of the residues from..to-1.
+// residues returns the digits of the residues with indices in [from, to).
 func (v *Vector) residues(from, to int) []uint64 {
 	n := v.ring.context.digits
 	return v.words[from*n : to*n : to*n]
@@ -75,8 +75,8 @@ func (v *Vector) convert(visit func(w *worker, z []uint64, l, i int)) {
 	})
 }
 
-// Slice returns the residues from..to-1. They share memory with v. It panics unless
-// 0 <= from <= to <= v.Len().
+// Slice returns the residues with indices in [from, to). The result shares memory with v. Slice
+// panics unless 0 <= from <= to <= v.Len().
 func (v *Vector) Slice(from, to int) *Vector {
 	require(0 <= from && from <= to && to <= v.n, "slice %d:%d of a vector of %d", from, to, v.n)
 	return &Vector{ring: v.ring, n: to - from, words: v.residues(from, to)}

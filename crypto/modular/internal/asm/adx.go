@@ -7,16 +7,18 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// The ADX kernels split one factor into blocks of eight digits, which stay in memory, and read the
-// other factor, the stream, one digit at a time. A column is one digit position of the result. A
-// block step multiplies a block by one stream digit, and adds the products and one column from
-// memory to a window of eight columns held in registers. The lowest column is then complete and is
-// stored, and its register becomes the highest column of the next window.
+// The ADX kernels split one factor into blocks of eight digits, which stay in memory. The other
+// factor, called the stream, is read one digit at a time. A column is one digit position of the
+// result, and the window is the eight consecutive columns currently held in registers.
+//
+// A block step multiplies a block by one stream digit. It adds the products, and one column from
+// memory, to the window. The lowest column is then complete and is stored, and its register is
+// reused for the highest column of the next window.
 //
 // A step consists of eight MULX instructions with two parallel carry chains: ADCX adds the low
-// halves and ADOX the high halves. Both chains end within the step, so that loops can use the
-// flags. If the digit count n is not a multiple of eight, the leftover digits are processed first,
-// each in a row that multiplies it by the whole stream.
+// halves of the products and ADOX the high halves. Both chains end within the step, so that loops
+// can use the flags. If the digit count n is not a multiple of eight, the leftover digits are
+// processed first, one at a time; see adxKernel.row.
 //
 // Register usage in a block step: R8 to R15 hold the window, SI points to the block, DI to the
 // stream and CX to the columns, DX holds the current digit, and AX and BX hold the halves of a
@@ -29,22 +31,24 @@ func adxWord(base Register, i int) Mem { return Mem{Base: base, Disp: 8 * i} }
 
 func adxWords(base Register) func(int) Mem { return func(i int) Mem { return adxWord(base, i) } }
 
-// adxAdvance moves pointers by a number of words. It overwrites the flags.
+// adxAdvance emits code that advances each pointer by the given number of words. The code
+// overwrites the CPU flags.
 func adxAdvance(words int, pointers ...Register) {
 	for _, p := range pointers {
 		ADDQ(Imm(uint64(8*words)), p)
 	}
 }
 
-// adxStore writes registers to the words that CX points to.
+// adxStore emits code that stores the registers in consecutive words, starting at the address in
+// CX.
 func adxStore(registers []Register) {
 	for i, r := range registers {
 		MOVQ(r, adxWord(RCX, i))
 	}
 }
 
-// adxWindow returns the window registers R8 to R15, rotated left by first. Element 0 holds the
-// lowest column.
+// adxWindow returns the registers R8 to R15, rotated to start with R(8+first). They hold eight
+// consecutive digits of the result, least significant first.
 func adxWindow(first int) []Register {
 	all := []Register{R8, R9, R10, R11, R12, R13, R14, R15}
 	return append(all[first:len(all):len(all)], all[:first]...)
@@ -53,13 +57,16 @@ func adxWindow(first int) []Register {
 // adxKernel holds the name and stack variables of the assembly function being generated.
 type adxKernel struct {
 	name string
-	// zero holds the constant 0, which is added to collect the final carry of each chain. MOVQ $0
-	// cannot be used because it is assembled to XORL, which clears the flags.
+	// zero holds the constant 0. Adding it with carry moves a pending carry flag into a register.
+	// Zeroing a register with MOVQ $0 would not work, because that is assembled to XORL, which
+	// clears the flags.
 	zero      Mem
-	end8, end Mem // end addresses of the stream's last full block and of the whole stream
+	end8, end Mem // addresses at which the unrolled loop and the single-digit loop stop
 	bytes     Mem // operand length in bytes
-	blockEnd  Mem // end address of the block loop; sqrADX saves its column pointer here instead
-	start     Mem // start address of the stream
+	// blockEnd is the address at which the loop over eight-digit blocks stops. sqrADX instead uses
+	// it to save CX, its pointer into the result.
+	blockEnd Mem
+	start    Mem // start address of the factor that is read one digit at a time
 }
 
 func adxBegin(name, signature string, doc ...string) *adxKernel {
@@ -78,14 +85,14 @@ func (k *adxKernel) label(name string) string { return k.name + "_" + name }
 func (k *adxKernel) ref(name string) LabelRef { return LabelRef(k.label(name)) }
 
 // adxProduct describes a multiply-accumulate: the words of source are multiplied by DX and added to
-// window, and the carry word is written to top. top may reuse the register of the lowest column,
-// which is complete after the first word.
+// the registers in window, and the carry word is written to the register top. That register may be
+// window[0], whose sum is complete after the first multiplication.
 type adxProduct struct {
 	window []Register
 	source func(int) Mem
 	top    Register
-	store  Op // where the lowest column is stored, if not nil
-	next   Op // the digit to load to DX afterwards, if not nil
+	store  Op // if not nil, the destination for the final value of window[0]
+	next   Op // if not nil, the digit to load into DX for the next multiplication
 }
 
 // add emits the multiply-accumulate p. On entry CF (the ADCX carry) must be clear, while OF (the
@@ -112,15 +119,17 @@ func (k *adxKernel) add(p adxProduct) {
 	ADOXQ(k.zero, p.top)
 }
 
-// step emits a block step that multiplies the block by stream digit i, already in DX, and stores
-// column i.
+// step emits code that multiplies the eight digits at SI by the digit in DX. It adds the product
+// and word i at CX to the registers w, and stores the lowest word of the sum back in word i. If
+// next is not nil, it is loaded into DX.
 func (k *adxKernel) step(w []Register, i int, next Op) {
 	XORQ(RAX, RAX)
 	ADOXQ(adxWord(RCX, i), w[0])
 	k.add(adxProduct{window: w, source: adxWords(RSI), top: w[0], store: adxWord(RCX, i), next: next})
 }
 
-// steps emits block steps for the stream from DI to its end.
+// steps emits loops that run one step for each digit from the address in DI up to k.end. The
+// running sum is held in the registers adxWindow(first).
 func (k *adxKernel) steps(first int) {
 	JMP(k.ref("more8"))
 	adxAlign()
@@ -157,8 +166,9 @@ func (k *adxKernel) steps(first int) {
 // percent faster.
 func adxAlign() { Instruction(&ir.Instruction{Opcode: "PCALIGN", Operands: []Op{Imm(64)}}) }
 
-// row multiplies the R12 words at DI by the digit in DX and adds them to the words at CX. It leaves
-// the carry in R8 and both pointers after the last word.
+// row emits code that multiplies the number at DI by the digit in DX and adds the product to the
+// number at CX. R12 holds their length in words. The code leaves the carry in R8, and DI and CX
+// just past the last word.
 func (k *adxKernel) row() {
 	XORQ(R8, R8)
 	MOVQ(R12, R10)
@@ -200,8 +210,8 @@ func (k *adxKernel) row() {
 	Label(k.label("rowEnd"))
 }
 
-// initLoopBounds sets k.start, k.end, k.end8 and k.bytes from the stream address in DI and its
-// digit count in R12.
+// initLoopBounds emits code that sets k.start, k.end, k.end8 and k.bytes for the operand whose
+// address is in DI and whose digit count is in R12.
 func (k *adxKernel) initLoopBounds() {
 	skipWords(RDI, R12, RAX)
 	MOVQ(RAX, k.end)
@@ -215,8 +225,9 @@ func (k *adxKernel) initLoopBounds() {
 	MOVQ(RDI, k.start)
 }
 
-// loopDigits emits two loops over the digits from pointer to k.end: the first handles unroll digits
-// per iteration, and the second handles the remainder singly. do emits the loop body.
+// loopDigits emits two loops over the digits from the address in pointer up to k.end. The first is
+// unrolled by the given factor, and the second handles the remaining digits one at a time. do(n)
+// must emit a loop body for n digits.
 func (k *adxKernel) loopDigits(pointer Register, unroll int, do func(digits int)) {
 	MOVQ(k.bytes, RDX)
 	ANDQ(I8(-8*unroll), RDX)

@@ -6,9 +6,10 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// adxGroup is the number of digits that the loops for Karatsuba's additions process at a time.
-// Between groups, carries are stored as masks. Adding a mask to itself restores the carry flag, and
-// subtracting a register from itself with borrow creates the mask.
+// adxGroup is the number of digits per loop iteration in the additions and subtractions of
+// Karatsuba multiplication. Between iterations, the carry flag is saved as a mask (0 or -1).
+// Subtracting a register from itself with borrow creates the mask, and adding the mask to itself
+// restores the flag.
 const adxGroup = 4
 
 // adxChain emits adxGroup additions or subtractions that share a carry chain. It restores the carry
@@ -82,10 +83,10 @@ func joinADX() {
 	for _, name := range []string{"s", "low", "high", "highP"} {
 		MOVQ(RAX, carries[name])
 	}
-	MOVQ(RDX, carries["lowP"]) // subtraction adds the complement plus one
+	MOVQ(RDX, carries["lowP"]) // to subtract p, add its complement with an initial carry of 1
 
-	// Let t consist of the quarters a, b, c and d, and let s = b+c. The new b is s+a±p and the new
-	// c is s+d±p, with the lower and upper half of p, respectively.
+	// Split t into the quarters a, b, c and d, least significant first, and let s = b+c. The loop
+	// sets b to s + a ± (lower half of p), and c to s + d ± (upper half of p).
 	s, sum := adxWindow(0)[:adxGroup], adxWindow(adxGroup)[:adxGroup]
 	at := func(base Register, scale uint8) func(int) Mem {
 		return func(i int) Mem { return Mem{Base: base, Index: RBX, Scale: scale, Disp: 8 * i} }
@@ -136,9 +137,9 @@ func joinADX() {
 	RET()
 }
 
-// adxPropagate adds the signed number in R8 to the digits at CX, whose length in bytes is in the
-// given register. It leaves CX after these digits and the carry as a mask in R9. It overwrites AX,
-// R10 and R11.
+// adxPropagate emits code that adds the signed value in R8 to the multi-word number at CX. The
+// register argument holds that number's length in bytes. The code leaves CX just past the number
+// and the carry in R9, as 0 or -1. It overwrites AX, R8, R10 and R11.
 func adxPropagate(label string, bytes Register) {
 	LEAQ(Mem{Base: RCX, Index: bytes, Scale: 1}, R11)
 	MOVQ(R8, R10)
