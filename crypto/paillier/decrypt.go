@@ -16,7 +16,8 @@ var ErrPartials = errors.New("the partial decryptions do not fit the ciphertext"
 // which does not depend on the plaintext m.
 func (k *Key) Residues(v *modular.Vector) *modular.Vector { return k.residues.Vector(v.Ints()) }
 
-// ResidueRing returns the ring of residues and partial decryptions, Z modulo N.
+// ResidueRing returns the ring of integers modulo N, which contains the results of Residues and
+// PartialDecrypt.
 func (k *Key) ResidueRing() *modular.Ring { return k.residues }
 
 // ShareBits returns a public bound on the bit length of |u_i|, the absolute value of a party's key
@@ -26,9 +27,9 @@ func (k *Key) ShareBits() int { return k.shareBits }
 // PartialDecrypt returns R^share mod N for every residue R of v, one party's contribution to the
 // decryption. The residues must have passed Check.
 //
-// The running time depends on ShareBits and on the sign of share but not otherwise on its value, as
-// far as modular.Vector.ExpSecret guarantees that. A share is negative only with a probability of
-// about 2^-Kappa.
+// The running time depends on ShareBits and on the sign of share. The magnitude of share is
+// protected by the constant-time guarantees of modular.Vector.ExpSecret. The sign reveals little,
+// because a share is negative with a probability of at most about 2^-Kappa.
 //
 // PartialDecrypt panics if share has more than ShareBits bits, or if share is negative and a value
 // of v is not a unit.
@@ -53,16 +54,18 @@ func secretPower(v *modular.Vector, share *big.Int, bits int) *modular.Vector {
 }
 
 // Decrypt returns the plaintexts, each in [0, N), of the ciphertexts in v. It combines partial
-// decryptions of their residues from Threshold+1 parties; partials[i] comes from party points[i].
-// With R = c mod N = r^N, it computes
+// decryptions from Threshold+1 parties; partials[i] comes from party points[i]. Let u_j be party
+// j's key share, Δ = n! for n parties, and λ_j be Δ times j's Lagrange coefficient. For each
+// ciphertext c, with R = c mod N = r^N, Decrypt computes
 //
 //	ρ = R^w·∏ (R^u_j)^λ_j = r^-1 mod N      w = (Δ·(Δ^-1 mod N) - 1)/N < Δ
 //	c·ρ^N = (1+N)^m = 1 + m·N mod N²
 //
 // Incorrect partial decryptions cannot yield a wrong plaintext: y → y^N is a bijection of the units
 // of Z_N, so c·ρ^N is 1 modulo N only if ρ = r^-1. If just the sign of ρ is wrong, Decrypt corrects
-// it. Otherwise it returns a wrapped *modular.ElementError with the element's index. The cause is
-// ErrPartials, or modular.ErrNotUnit if inverting the partial decryptions fails.
+// it. For any other incorrect ρ, Decrypt returns a wrapped *modular.ElementError with the
+// ciphertext's index. The underlying error is ErrPartials, or modular.ErrNotUnit if inverting the
+// partial decryptions fails.
 //
 // Decrypt panics unless points lists Threshold+1 distinct parties and partials has one batch for
 // each, with the same length as v.
@@ -89,8 +92,9 @@ func (k *Key) Decrypt(v *modular.Vector, points []int, partials []*modular.Vecto
 	return plaintexts, nil
 }
 
-// interpolate returns ∏ partials[i]^λ_i. It collects the powers with negative exponents and inverts
-// them together.
+// interpolate returns ∏ partials[i]^λ_i, where λ_i is the Lagrange coefficient of points[i], scaled
+// by Δ = n! to an integer. Factors with negative exponents are collected in a denominator, which is
+// inverted once.
 func (k *Key) interpolate(points []int, partials []*modular.Vector) (*modular.Vector, error) {
 	var numerator, denominator *modular.Vector
 	for i, exponent := range k.derivation().sharing().Lagrange(points) {
@@ -101,7 +105,7 @@ func (k *Key) interpolate(points []int, partials []*modular.Vector) (*modular.Ve
 			denominator = times(denominator, power)
 		}
 	}
-	// Lagrange coefficients alternate in sign, so with two or more points neither numerator nor
+	// With two or more points, Lagrange coefficients of both signs occur, so neither numerator nor
 	// denominator is nil.
 	inverse, err := denominator.Inverse()
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 )
 
 var (
-	// ErrInconsistent is returned by Theta if the published values do not lie on one polynomial:
-	// some party computed or published a wrong share.
+	// ErrInconsistent is returned by Theta and CheckRescaled if the published shares do not lie on
+	// a valid sharing polynomial, which means that some party computed or published a wrong share.
 	ErrInconsistent = errors.New("the shares modulo N do not lie on one polynomial of the threshold's degree")
-	// ErrDiscard is returned by Theta if θ and N have a common factor. Except with negligible
-	// probability, N then fails the last biprimality condition of [BF97], gcd(N, p+q-1) = 1. The
-	// caller must search for another modulus.
+	// ErrDiscard is returned by Theta if its result θ would have a common factor with N. Except
+	// with negligible probability, N then fails the last condition of the Boneh-Franklin
+	// biprimality test [BF97], gcd(N, p+q-1) = 1. The caller must search for another modulus.
 	ErrDiscard = errors.New("theta shares a factor with N: discard this modulus")
 )
 
@@ -34,16 +34,17 @@ var (
 //	KeyShare  computes the party's share of the key, after Share, Reshare and the publication of
 //	          S_i mod N have been repeated with the new β_i; θ is now Δ^-1 mod N
 //
-// With Δ = n!, the S_i are an integer sharing of degree t of Δ⁴·φ·β. The sharings of φ, of β and of
-// the products contribute one factor Δ each, and so do the Lagrange coefficients L_j = Δ·λ_j.
-// Shares are never reduced. ShareBound, ReshareBound and KeyShareBound are public bounds on their
-// absolute values, which depend on nothing secret.
+// With Δ = n!, the S_i are shares of Δ⁴·φ·β on an integer polynomial of degree t. The sharings of
+// φ, of β and of the products contribute one factor Δ each. The fourth comes from L_j, which is Δ
+// times party j's Lagrange coefficient. Shares are kept as integers, without modular reduction.
+// ShareBound, ReshareBound and KeyShareBound bound their absolute values using only public
+// parameters.
 //
 // Parties are numbered from 1. The methods may panic if Validate fails or an argument is invalid.
 type Derivation struct {
 	Parties   int // number of parties, n
 	Threshold int // degree t of the sharing; t+1 parties can decrypt
-	Kappa     int // statistical security of the masking, in bits
+	Kappa     int // statistical security parameter of the secret sharing, in bits
 	N         *big.Int
 }
 
@@ -66,8 +67,8 @@ func (d Derivation) Validate() error {
 	return nil
 }
 
-// Phi returns party i's piece of φ(N), computed from its pieces p_i and q_i of the two primes:
-// φ_1 = N+1-p_1-q_1, and φ_i = -(p_i+q_i) for i > 1.
+// Phi returns party i's additive share of φ(N), computed from its additive shares p_i and q_i of
+// the two primes: φ_1 = N+1-p_1-q_1, and φ_i = -(p_i+q_i) for i > 1.
 func (d Derivation) Phi(i int, pi, qi *big.Int) *big.Int {
 	d.checkParty(i, d.Parties)
 	phi := new(big.Int).Add(pi, qi)
@@ -86,10 +87,11 @@ func (d Derivation) Share(r io.Reader, secret *big.Int) []*big.Int {
 	return d.sharing().Share(r, secret, d.N)
 }
 
-// Reshare is the contribution of party j in 1..2t+1 to the multiplication of φ and β. The arguments
-// phiShare and betaShare are the sums of the n shares that the party received. Their product w lies
-// on a polynomial of degree 2t. Reshare shares L_j·w with all parties by a new polynomial of degree
-// t, whose coefficients are read from r. It panics if j is not in 1..2t+1 or a sum exceeds
+// Reshare returns party j's contribution to the multiplication of φ and β, as one share per party.
+// phiShare and betaShare are each the sum of the n shares that j received. Their product lies on a
+// polynomial of degree 2t. To reduce the degree, Reshare multiplies the product by j's integer
+// Lagrange coefficient and shares the result with a new polynomial of degree t, whose coefficients
+// are read from r. It panics if j is not in 1..2t+1, or if |phiShare| or |betaShare| exceeds
 // n·ShareBound.
 func (d Derivation) Reshare(r io.Reader, j int, phiShare, betaShare *big.Int) []*big.Int {
 	d.mustBeValid()
@@ -109,7 +111,7 @@ func (d Derivation) ShareBound() *big.Int {
 	return d.sharing().ShareBound(d.N)
 }
 
-// ReshareBound returns the largest absolute value that a share from Reshare can have.
+// ReshareBound returns a bound on the absolute value of a share from Reshare.
 func (d Derivation) ReshareBound() *big.Int { return d.sharing().ShareBound(d.productBound()) }
 
 // KeyShareBound returns a bound on the absolute value of a key share u_i = (S_i - P(i))/N; see
@@ -121,10 +123,10 @@ func (d Derivation) KeyShareBound() *big.Int {
 	return bound.Add(bound, new(big.Int).Lsh(big.NewInt(1), uint(d.Parties)))
 }
 
-// Theta returns θ = Δ⁴·φ·β mod N, given S_i mod N from party i in shares[i-1]. It returns
-// ErrInconsistent if the shares do not lie on one polynomial of degree t, and ErrDiscard unless
-// gcd(θ, N) = 1. Since φ(N) ≡ -(p+q-1) (mod N), the latter includes the condition of [BF97] that
-// gcd(N, p+q-1) = 1. Theta panics unless there are n shares.
+// Theta reconstructs θ = Δ⁴·φ·β mod N from the published shares; shares[i-1] is party i's S_i mod N
+// (see [Derivation]). It returns ErrInconsistent if the shares do not lie on one polynomial of
+// degree t, and ErrDiscard unless gcd(θ, N) = 1. Since φ(N) ≡ -(p+q-1) (mod N), the gcd check also
+// enforces the condition gcd(N, p+q-1) = 1 of [BF97]. Theta panics unless there are n shares.
 func (d Derivation) Theta(shares []*big.Int) (*big.Int, error) {
 	d.mustBeValid()
 	if len(shares) != d.Parties {
@@ -141,7 +143,7 @@ func (d Derivation) Theta(shares []*big.Int) (*big.Int, error) {
 	return theta, nil
 }
 
-// Rescale returns beta·(Δ·θ)^-1 mod N. Theta must have returned theta without an error.
+// Rescale returns beta·(Δ·theta)^-1 mod N. theta must be the result of a successful call to Theta.
 func (d Derivation) Rescale(beta, theta *big.Int) *big.Int {
 	d.mustBeValid()
 	z := new(big.Int).Mul(d.sharing().Delta(), theta)
@@ -149,8 +151,9 @@ func (d Derivation) Rescale(beta, theta *big.Int) *big.Int {
 	return z.Mod(z.Mul(z, beta), d.N)
 }
 
-// CheckRescaled checks the values S_i mod N of all parties after the second pass: they must lie on
-// a polynomial P of degree t with P(0) = Δ^-1 mod N. Otherwise it returns ErrInconsistent.
+// CheckRescaled checks the shares S_i mod N that the parties publish after repeating Share and
+// Reshare with the results of Rescale. It returns ErrInconsistent unless the shares lie on a
+// polynomial P of degree t with P(0) = Δ^-1 mod N.
 func (d Derivation) CheckRescaled(published []*big.Int) error {
 	theta, err := d.Theta(published)
 	if err != nil || theta.Cmp(d.deltaInverse()) != 0 {
@@ -159,7 +162,8 @@ func (d Derivation) CheckRescaled(published []*big.Int) error {
 	return nil
 }
 
-// KeyShare returns party j's share of the key after the second pass,
+// KeyShare returns party j's share of the decryption key. The argument s is S_j, the sum of the
+// shares that j received when Reshare was repeated after Rescale. The key share is
 //
 //	u_j = (S_j - P(j))/N.
 //
@@ -169,8 +173,8 @@ func (d Derivation) CheckRescaled(published []*big.Int) error {
 //
 //	Σ λ_j·u_j = (Δ⁵·φ·β - Δ·P(0))/N        λ_j = Δ·(Lagrange coefficient), for any t+1 parties
 //
-// So if R = r^N mod N, then ∏ (R^u_j)^λ_j = r^(-Δ·P(0)), since φ vanishes in the exponent of r. The
-// argument s is S_j. KeyShare panics if it is inconsistent with published.
+// So if R = r^N mod N, then ∏ (R^u_j)^λ_j = r^(-Δ·P(0)), since r^φ ≡ 1 (mod N). KeyShare panics if
+// s is inconsistent with the published values.
 func (d Derivation) KeyShare(j int, s *big.Int, published []*big.Int) *big.Int {
 	d.checkParty(j, d.Parties)
 	u, rest := new(big.Int).QuoRem(new(big.Int).Sub(s, d.publicPolynomial(j, published)), d.N, new(big.Int))
@@ -218,7 +222,8 @@ func (d Derivation) sumBound() *big.Int {
 	return bound.Mul(bound, big.NewInt(int64(d.Parties)))
 }
 
-// productBound returns max|L_j|·sumBound², a bound on the products that Reshare splits into shares.
+// productBound returns a bound on the absolute value of the secret that Reshare splits: sumBound²
+// times the largest absolute value in d.lagrange().
 func (d Derivation) productBound() *big.Int {
 	largest := new(big.Int)
 	for _, l := range d.lagrange() {
@@ -230,13 +235,13 @@ func (d Derivation) productBound() *big.Int {
 	return largest.Mul(largest, sum.Mul(sum, sum))
 }
 
-// lagrange returns the integer Lagrange coefficients L_1, ..., L_{2t+1}.
+// lagrange returns the Lagrange coefficients of parties 1 to 2t+1, scaled by Δ = n! to integers.
 func (d Derivation) lagrange() []*big.Int {
 	return d.sharing().Lagrange(shamir.Points(d.multipliers()))
 }
 
-// multipliers returns 2t+1, the number of points that determine a polynomial of degree 2t. The
-// parties 1..2t+1 multiply their shares.
+// multipliers returns 2t+1, the number of parties that call Reshare. That many points are needed to
+// determine the product of two polynomials of degree t.
 func (d Derivation) multipliers() int { return 2*d.Threshold + 1 }
 
 func (d Derivation) sharing() shamir.Integer {

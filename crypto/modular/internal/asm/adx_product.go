@@ -49,7 +49,7 @@ func mulADX() {
 	RET()
 }
 
-// clearColumns sets the R12 words at CX to zero.
+// clearColumns zeroes the words starting at address CX. R12 holds the number of words.
 func (k *adxKernel) clearColumns() {
 	XORQ(RAX, RAX)
 	MOVQ(R12, RBX)
@@ -59,8 +59,9 @@ func (k *adxKernel) clearColumns() {
 	JNZ(k.ref("clear"))
 }
 
-// triangle adds the products of all pairs of different digits of the block at SI to the columns at
-// CX. It stores columns 1 to 7 and leaves columns 8 to 15 in adxWindow(7).
+// triangle adds the cross products x[i]·x[j], i < j, of the eight digits x at SI to the result
+// words (columns) at CX. It stores columns 1 to 7 and leaves columns 8 to 15 in the registers
+// adxWindow(7).
 func (k *adxKernel) triangle() {
 	columns := map[int]Register{}
 	free := adxWindow(0)
@@ -153,8 +154,9 @@ func sqrADX() {
 	RET()
 }
 
-// diagonal doubles the next 2·digits columns at CX and adds the squares of the corresponding digits
-// at SI. AX and BX hold the carries of the doubling and the addition, as masks.
+// diagonal emits the last stage of squaring for the given number of digits at SI. For each digit,
+// it doubles two result words at CX and adds the digit's square. AX holds the carry of the doubling
+// and BX the carry of the addition, each as 0 or -1.
 func (k *adxKernel) diagonal(digits int) {
 	w := adxWindow(0)[:2*digits]
 	ADDQ(RAX, RAX)

@@ -60,7 +60,7 @@ func reduceADX() {
 		adxAdvance(adxBlock, RSI)
 	})
 
-	// SI points to the result. A carry means that it is at least R, in which case m is subtracted.
+	// SI points to the result. If the final carry is set, the result is at least R, so subtract m.
 	Label("reduceADX_subtract")
 	MOVQ(carry, RBX)
 	loadBase("z", RCX)
@@ -69,9 +69,9 @@ func reduceADX() {
 	RET()
 }
 
-// quotients performs eight Montgomery reduction steps, adding multiples of the low block of the
-// modulus (at DI) to zero the eight columns at SI. It stores the quotient digits in their place and
-// leaves the upper half of the sum in the window.
+// quotients emits eight Montgomery reduction steps. They zero the eight words at SI by adding
+// multiples of the lowest eight digits of the modulus (at DI). The quotient digits replace the
+// zeroed words, and the upper half of the sum stays in the registers adxWindow(0).
 func (k *adxKernel) quotients(k0 Mem) {
 	for i, r := range adxWindow(0) {
 		MOVQ(adxWord(RSI, i), r)

@@ -31,9 +31,12 @@ func selectADX() {
 	RET()
 }
 
-// adxSelectColumns copies the given number of words from table entry DI to the address in CX,
-// reading the same words of all BX entries, starting at SI. R8 points to the current entry. R9
-// counts up from -DI, so it is zero at the selected entry. R10 counts the remaining entries.
+// adxSelectColumns copies the given number of words from the selected table entry to address CX. To
+// hide the selection, it reads the corresponding words of every entry.
+//
+// DI is the selected index, BX the number of entries, and SI the address to read in entry 0. R8
+// points into the current entry, and R10 counts the remaining entries. R9 counts up from -DI, so it
+// is zero at the selected entry.
 func adxSelectColumns(words int, label func(string) string) {
 	load, width := MOVOU, 2
 	if words == 1 {

@@ -9,10 +9,11 @@ import (
 )
 
 // The AVX2 kernels split each digit into two 28-bit limbs. A vector register holds one limb for
-// each of four lanes. Factors and columns are stored as Karatsuba triples (low, high, sum; see
-// package avx2), whose three parts are multiplied independently. As in the IFMA kernels, a block of
-// limbs of one factor stays in registers while the other factor, the stream, is read from memory.
-// Products accumulate in a sliding window of 64-bit columns.
+// each of four lanes. Products are summed in 64-bit accumulators called columns. Factors and
+// columns are stored as Karatsuba triples (low, high, sum; see package avx2), whose three parts are
+// multiplied independently. A block of limbs of one factor stays in registers while the other
+// factor, the stream, is read from memory. The columns being updated also stay in registers, and
+// form a sliding window.
 //
 // A step multiplies one limb of the stream by the block. Each addition writes to the register of
 // the column below, so the window moves without copies. A step of a full block has six
@@ -85,8 +86,8 @@ func alignedFrame(size int, to Register) {
 	ANDQ(I8(-limbSize), to)
 }
 
-// while emits a loop that runs as long as size bytes are left before the limit. The body must
-// advance the pointer. It overwrites R11.
+// while emits a loop that runs while pointer+size <= limit. body must advance pointer. The loop
+// test overwrites R11.
 func while(label string, pointer, limit Register, size int, body func()) {
 	JMP(LabelRef(label + "_test"))
 	Label(label)
@@ -118,8 +119,9 @@ func avx2Blocks(name string, pointer, limit Register, size int, body func(b avx2
 	}
 }
 
-// eachPart calls body for each part of a triple (low, high, sum), after loading the window with
-// that part's columns, starting at index first.
+// eachPart calls body for each part of a Karatsuba triple (low, high, sum). Before each call, it
+// loads that part of the columns at DI into the b.column registers. The parameter first is the
+// index of the lowest column to load.
 func (b avx2Block) eachPart(first int, body func(b avx2Block)) {
 	for p := range sums + 1 {
 		for i := range b.limbs - 1 {
@@ -139,9 +141,9 @@ func (b avx2Block) factors() (list []Op) {
 	return list
 }
 
-// step multiplies factors, which may be shorter than a block, by multiplier and adds the products
-// to the window starting at column s of base. It slides the window by one column and leaves the
-// outgoing column in Y12.
+// step multiplies each element of factors by multiplier and adds the products to consecutive
+// columns, starting at column s of base. factors may be shorter than a block. The lowest column
+// ends up in Y12, and the others move down one place in the b.column registers.
 func (b avx2Block) step(base Register, s int, multiplier Register, factors []Op) {
 	for i := range b.limbs {
 		from := Op(b.part.of(base, s+i).Idx(b.source, 1))
@@ -162,7 +164,8 @@ func (b avx2Block) step(base Register, s int, multiplier Register, factors []Op)
 	}
 }
 
-// pass multiplies the stream by the block and stores all columns.
+// pass multiplies the limbs in b.factors by the operand in memory from DX to R9. It adds the
+// products to the columns at AX and writes those columns back to memory.
 func (b avx2Block) pass() {
 	for _, unrolled := range []int{fullBlock, 1} {
 		while(fmt.Sprint(b.label, "_pass", unrolled), RDX, R9, unrolled*tripleSize, func() {
@@ -179,7 +182,7 @@ func (b avx2Block) pass() {
 	}
 }
 
-// splitDigit loads the two limbs of a digit.
+// splitDigit loads digit and splits it into its low and high 28-bit limbs.
 func splitDigit(digit Mem, low, high Register) {
 	VMOVDQU(digit, high)
 	VPAND(Y14, high, low)
@@ -200,9 +203,10 @@ func (p part) load(digit Mem, to Register) {
 	}
 }
 
-// mulAVX2 emits the multiplication kernel. To avoid clearing t, it reads each column from addend on
-// first use: the first block reads all its columns from there, and every block copies in the new
-// high columns by which it extends t.
+// mulAVX2 emits the kernel that computes t = addend + x·y, one block of x at a time. Each column is
+// read from addend on first use, so t need not be initialized. The first block reads its columns
+// directly from addend. Every block also extends t by some high columns, which it copies from
+// addend.
 //
 // Additional registers: R10 points to these high columns, and R12 is the byte offset from t to
 // addend. R13 is the offset for column loads: R12 in the first block, then 0.

@@ -14,9 +14,9 @@ const (
 	prefetchDistance = 4096 // how far ahead to prefetch the table, in bytes
 )
 
-// lookupAVX2 emits the constant-time table lookup kernel. Each load reads the same byte from a
-// group of sixteen entries. A shuffle, whose timing is independent of the indices, then gives each
-// of 32 lanes its entry's byte, or zero if its entry is in another group.
+// lookupAVX2 emits the constant-time table lookup kernel, which looks up 32 indices at once. Each
+// load reads one byte from each entry in a group of sixteen. For each index, a constant-time
+// shuffle then picks the byte of the requested entry, or zero if that entry is in another group.
 func lookupAVX2() {
 	TEXT("lookupAVX2", 0, "func(z, table []uint64, slots, groups *[32]byte)") // frame too large for NOSPLIT
 	Pragma("noescape")
@@ -25,7 +25,9 @@ func lookupAVX2() {
 		"set. It always reads the whole table.")
 	const groups = wideEntries / groupSize
 	loadBase("z", RDI)
-	loadLen("z", RCX) // z holds eight packs, so len(z) equals the size of one pack in bytes
+	// z holds eight packs and a word has eight bytes, so len(z) is also the size of a pack in
+	// bytes.
+	loadLen("z", RCX)
 	LEAQ(Mem{Base: RDI, Index: RCX, Scale: 1}, R8)
 	loadBase("table", RBX)
 	alignedFrame(groups*limbSize, RSI) // space for one shuffle mask per group of entries

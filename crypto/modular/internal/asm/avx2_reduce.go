@@ -6,11 +6,12 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// reduceAVX2 emits the Montgomery reduction kernel. For each block, it computes the quotient digits
-// that zero the lowest columns, then adds the rest of their product with m to the higher columns.
+// reduceAVX2 emits the Montgomery reduction kernel, which adds q·m to t. It computes the quotient q
+// one block of digits at a time, choosing the digits so that the lowest remaining columns of t
+// become zero. It then adds the rest of that block's product with m to the higher columns.
 //
-// Additional registers: BX points to m, CX to the quotient block's triples, R10 to its digits, and
-// R12 to k0. Y15 holds the carry into the next digit.
+// Additional registers: BX points to m and R12 to k0. The current block of q is stored as triples
+// at CX and as digits at R10. Y15 holds the carry into the next digit.
 func reduceAVX2() {
 	begin("reduceAVX2", "func(t, m []uint64, k0 *[4]uint64)",
 		"reduceAVX2 adds the multiple q·m to t that leaves only its last len(m) words, as columns. m has",
@@ -54,8 +55,9 @@ func addProduct(x Op, y, to Register) {
 	VPADDQ(Y12, to, to)
 }
 
-// gatherColumns loads column triple s into Y0 to Y2 and adds the contributions of the block's
-// earlier quotient digits. It expects the previous digit's triple in Y3 to Y5.
+// gatherColumns prepares the input of quotientDigit(s). It loads the three columns of digit
+// position s into Y0 to Y2, and adds the terms of q·m that the block's earlier quotient digits
+// contribute there. If s > 0, Y3 to Y5 must hold the limbs of quotient digit s-1 and their sum.
 func gatherColumns(s int) {
 	for p := range sums + 1 {
 		column := ymm(int(p))
@@ -70,8 +72,9 @@ func gatherColumns(s int) {
 	}
 }
 
-// quotientDigit computes the block's quotient digit s from the columns in Y0 to Y2. It stores the
-// digit and its triple, and leaves the triple in Y3 to Y5 and the outgoing carry in Y15.
+// quotientDigit computes digit s of the current block of the Montgomery quotient from the columns
+// in Y0 to Y2. It stores the digit in the array at R10, and its two limbs and their sum in the
+// array at CX. It also leaves those three values in Y3 to Y5, and the carry in Y15.
 func quotientDigit(s int) {
 	VPSUBQ(Y0, Y2, Y2)
 	VPSUBQ(Y1, Y2, Y2)

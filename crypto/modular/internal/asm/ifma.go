@@ -19,7 +19,7 @@ import (
 //
 // A step has twenty multiplications, ten independent ones at a time, and needs only two loads and
 // one store. A multiplication takes four cycles and a processor starts at most two per cycle, so
-// the multipliers are always busy.
+// ten independent multiplications are enough to keep the multipliers busy.
 //
 // Columns are 64 bits wide. Carries are not propagated until the end.
 
@@ -42,8 +42,8 @@ func vector(i int) Register {
 
 // The following declarations assign roles to the vector registers.
 
-// column returns the register for column i of the sum, counted from the start of a block. Ten
-// registers are reused cyclically as the window slides.
+// column returns the register that accumulates digit position i of the result, counted from the
+// start of a block. Ten registers are reused cyclically.
 func column(i int) Register { return vector(i % block) }
 
 // factor returns the register for digit i of the current factor block or quotient block.
@@ -52,8 +52,8 @@ func factor(i int) Register { return vector(block + i) }
 // modulus returns the register that holds digit i of the modulus while the quotient is computed.
 func modulus(i int) Register { return vector(2*block + i) }
 
-// stream holds the current digit of the stream. It shares a register with modulus, which is not
-// needed at the same time.
+// stream holds the current digit of the factor that is read from memory. It is the same register as
+// modulus(0); the two are not needed at the same time.
 var stream = Z20
 
 var (
@@ -65,8 +65,8 @@ var (
 // remaining registers itself.
 var (
 	columns = RAX // pointer to the columns being accumulated
-	digits  = RDX // pointer to the next digits of the streamed factor
-	end     = R9  // end address of the streamed factor
+	digits  = RDX // next digits of the factor that is read from memory
+	end     = R9  // end address of the factor that is read from memory
 )
 
 // at returns the memory operand for the i'th vector at base.
@@ -95,13 +95,13 @@ func finish() {
 	RET()
 }
 
-// loadValue loads a parameter that is a number or a pointer.
+// loadValue loads the named integer or pointer parameter into a register.
 func loadValue(name string, to Register) { Load(Param(name), to) }
 
-// loadBase loads the address of a parameter that is a slice, and returns the register.
+// loadBase loads the base address of the named slice parameter into a register, which it returns.
 func loadBase(name string, to Register) Register { return Load(Param(name).Base(), to) }
 
-// loadLen loads the length of a parameter that is a slice, and returns the register.
+// loadLen loads the length of the named slice parameter into a register, which it returns.
 func loadLen(name string, to Register) Register { return Load(Param(name).Len(), to) }
 
 // skipWords sets sum to the address base + 8·words without changing the flags.
@@ -109,8 +109,8 @@ func skipWords(base, words, sum Register) {
 	LEAQ(Mem{Base: base, Index: words, Scale: wordSize}, sum)
 }
 
-// repeat emits a loop. The body must advance the pointer, and the loop ends when the pointer
-// reaches the limit.
+// repeat emits a loop that runs at least once and ends when pointer equals limit. body must advance
+// pointer.
 func repeat(label string, pointer Register, limit Op, body func()) {
 	Label(label)
 	body()
@@ -142,8 +142,9 @@ func broadcast(value uint64, to Register) {
 	VPBROADCASTQ(RAX, to)
 }
 
-// step multiplies the first count factor registers by digit and adds the products to the window,
-// which starts s columns after base. It then slides the window by one column.
+// step multiplies factor(0) to factor(count-1) by digit and adds the products to the column
+// registers, starting at column(s). It stores column s in the array at base and reuses that
+// register for column s+10.
 func step(base Register, s, count int, digit Op) {
 	for i := range count {
 		VPMADD52LUQ(factor(i), digit, column(s+i))
@@ -155,9 +156,10 @@ func step(base Register, s, count int, digit Op) {
 	}
 }
 
-// pass multiplies the stream, which must have at least ten digits, by the factor registers and
-// accumulates the products at the address in the columns register. On entry the window must hold
-// the first ten columns. On exit it holds the last ten, and the columns register has their address.
+// pass multiplies the factor registers by an operand in memory, whose length is a positive multiple
+// of ten digits. The registers digits and end delimit that operand, and the register columns points
+// to the running sum. On entry, column(0) to column(9) must hold the first ten columns of the sum.
+// On exit, they hold the last ten, whose address is in the register columns.
 func pass(label string) {
 	repeat(label, digits, end, func() {
 		for s := range block {
@@ -289,11 +291,11 @@ func reductionKernel() {
 	finish()
 }
 
-// quotient computes quotient digit s of a block from the lowest column of the window, and adds the
-// product of this digit with the ten lowest digits of the modulus. That makes the low 52 bits of
-// the column zero. The carry to the next column is the column divided by 2^52 and rounded up, so it
-// can be computed without the product. The next quotient digit depends on only two of the
-// multiplications, which are therefore executed first.
+// quotient emits one Montgomery reduction step. It computes a quotient digit q from column(s) and
+// adds q times the ten lowest digits of the modulus, which zeroes the low 52 bits of that column.
+// The carry out of those bits therefore equals the original column divided by 2^52, rounded up, and
+// needs no multiplication. The next quotient digit depends on only two of the multiplications, so
+// these come first.
 func quotient(t Register, s int) {
 	q, lowest := factor(s), column(s)
 	VPXORQ(q, q, q)
@@ -409,7 +411,9 @@ func scaleKernel() {
 	VPMADD52LUQ(y, stream, carry)
 	VPXORQ(q, q, q)
 	VPMADD52LUQ(inverse, carry, q)
-	VPADDQ(mask, carry, carry) // round up to obtain the carry, as explained at func quotient
+	// Adding q·m would zero the low 52 bits, so the carry is this value divided by 2^52, rounded
+	// up.
+	VPADDQ(mask, carry, carry)
 	VPSRLQ(Imm(52), carry, carry)
 	high()
 	repeat("scaleIFMA_digit", upper, zEnd, func() {

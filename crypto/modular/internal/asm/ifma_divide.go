@@ -29,7 +29,7 @@ func remainderKernel() {
 	table := loadBase("table", RBX)
 	skipWords(z, words, zEnd)
 	broadcast(digitMask, mask)
-	for i := range runDigits + 1 { // the final iteration loads the weight register
+	for i := range runDigits + 1 { // the last iteration loads weight, which is power(runDigits)
 		VMOVDQU64(at(table, i), power(i))
 	}
 	repeat("remainderIFMA_number", z, zEnd, func() {
@@ -72,9 +72,10 @@ func remainderKernel() {
 	finish()
 }
 
-// divisibilityKernel emits divisibilityIFMA, which multiplies each remainder by 1/p mod 2^52 for
-// each prime p. A multiple of p yields its exact quotient. Any other number yields more than the
-// largest possible quotient, so adding the table's second value for p sets bit 52.
+// divisibilityKernel emits divisibilityIFMA, which tests remainders for divisibility by primes p.
+// Multiplying a remainder by 1/p mod 2^52 yields the exact quotient if p divides it, and a value
+// above (2^52-1)/p otherwise. Adding an offset from the table then sets bit 52 only in the second
+// case; see ifma.Divisor.
 func divisibilityKernel() {
 	begin("divisibilityIFMA", "func(z []uint64, table []uint64)",
 		"divisibilityIFMA clears the bit 2^52 in the words of z that were multiples of a prime of their",

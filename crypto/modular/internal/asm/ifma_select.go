@@ -6,8 +6,9 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// selectionKernel emits selectIFMA, which builds the result in registers, ten digits at a time.
-// Loads are unmasked, so every entry is read whether or not a lane selects it.
+// selectionKernel emits selectIFMA, the constant-time table selection kernel. It builds the result
+// in registers, ten digits at a time. The selection mask is applied after each load, so every entry
+// is read.
 func selectionKernel() {
 	begin("selectIFMA", "func(z []uint64, table []uint64, index *[8]uint64)",
 		"selectIFMA sets lane l of z to lane l of entry index[l] of the table, or to zero if that index is",

@@ -10,7 +10,7 @@ func Product(t, x, y []uint64) {
 	multiplyAdd(t, x, y)
 }
 
-// AddProduct adds x·y to t. The columns of t can hold two products without overflowing.
+// AddProduct adds x·y to t. The sum of two products fits in t without overflowing a column.
 func AddProduct(t, x, y []uint64) { multiplyAdd(t, x, y) }
 
 // Square sets t to x².
@@ -19,8 +19,9 @@ func Square(t, x []uint64) {
 	square(t, x)
 }
 
-// Reduce sets z to t/R mod m, below 2m, and the lower half of t to the quotient q, for which
-// t + q·m = z·R. It overwrites the upper half. The value of t must be below R·m.
+// Reduce performs a Montgomery reduction: it sets z to t/R mod m, with z < 2m. The value of t must
+// be below R·m. The quotient q, for which t + q·m = z·R, is stored in the lower half of t, and the
+// upper half is overwritten.
 func Reduce(z, t, m []uint64, k0 *[Lanes]uint64) { reduce(z, t, m, k0) }
 
 // SubtractQuotient sets t to t·2^shift + offset + (R-1-q) for a shift of 0 or 1.

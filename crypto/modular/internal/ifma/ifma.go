@@ -44,9 +44,10 @@ func Digits(bits int) int {
 // Scratch returns the number of words of working memory that Mul and Sqr need for n digits.
 func Scratch(n int) int { return 2 * n * Lanes }
 
-// Mul sets every lane of z to x·y/R mod m, below 2m. All arguments are packs with the same number
-// of digits, a multiple of 10 from 10 to MaxDigits. Every lane of m is odd and below R/4, and k0 is
-// -m⁻¹ mod 2^52. The lanes of x, y and z are below 2m, and their digits are below 2^52.
+// Mul sets every lane of z to x·y/R mod m, with z < 2m. z, x, y and m are packs with the same
+// number of digits n, a multiple of 10 from 10 to MaxDigits. In every lane, m must be odd and below
+// R/4, x and y must be below 2m, and k0 must be -m⁻¹ mod 2^52. Input and output digits are below
+// 2^52.
 //
 // z can be the same slice as x or y, and x can be the same as y, but they must not overlap
 // otherwise. t is working memory of at least Scratch(n) words that does not overlap the other
@@ -65,10 +66,10 @@ func Sqr(z, x, m []uint64, k0 *[Lanes]uint64, t []uint64) {
 	reduce(z, t, m, k0)
 }
 
-// Select sets lane l of z to lane l of entry index[l] of the table, or to zero if there is no such
-// entry. The table consists of consecutive packs with as many digits as z, which must not be part
-// of it. Select always reads the whole table. It panics if z is not a pack as described for Mul, or
-// if the table is empty or ends with an incomplete entry.
+// Select sets lane l of z to lane l of entry index[l] of table, or to zero if there is no such
+// entry. table consists of consecutive packs of len(z) words and must not overlap z. Select always
+// reads the whole table. It panics if len(z) is not a valid pack length (see Mul), or if the table
+// is empty or ends with an incomplete entry.
 func Select(z, table []uint64, index *[Lanes]uint64) {
 	if !isPackLen(len(z)) || len(table) == 0 || len(table)%len(z) != 0 {
 		panic(fmt.Sprintf("ifma: a table of %d words with entries of %d: want whole entries, at least one, %s",
@@ -96,7 +97,8 @@ func Lookup(z, table []uint64, index *[Lanes]uint64) {
 // other arguments are as for Mul.
 func Scale(z []uint64, y *[Lanes]uint64, m []uint64, k0 *[Lanes]uint64) {
 	if !isPackLen(len(z)) || len(m) != len(z) {
-		panic(fmt.Sprintf("ifma: %d words with a modulus of %d: want the same number, %s", len(z), len(m), validPackLens))
+		panic(fmt.Sprintf("ifma: %d words with a modulus of %d: want the same number, %s",
+			len(z), len(m), validPackLens))
 	}
 	scale(z, y, m, k0)
 }

@@ -10,7 +10,7 @@ const digitMask = 1<<DigitBits - 1
 // vector is the content of a vector register: one digit or column for every lane.
 type vector = [Lanes]uint64
 
-// at returns digit or column d of a pack.
+// at returns the d'th vector of pack, which holds digit or column d of every lane.
 func at(pack []uint64, d int) *vector { return (*vector)(pack[d*Lanes:]) }
 
 // addProduct multiplies x by y in each lane, and adds the low 52 bits of the product to low and the
@@ -156,7 +156,7 @@ func remaindersReference(z, x, table []uint64) {
 			addProduct(&low, &high, at(table, d), &vector{digit, digit, digit, digit, digit, digit, digit, digit})
 		}
 		for l := range Lanes {
-			// shift returns sum/2^52 mod m.
+			// shift returns a value congruent to sum/2^52 modulo m, using one Montgomery step.
 			shift := func(sum uint64) uint64 {
 				carry, _ := bits.Mul64(sum*k0[l]&digitMask<<(64-DigitBits), m[l])
 				return (sum+digitMask)>>DigitBits + carry

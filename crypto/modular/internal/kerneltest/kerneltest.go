@@ -38,8 +38,8 @@ func (g Guarded) Intact() bool {
 
 func guardAt(i int) uint64 { return 0xdeadbeefcafe0000 + uint64(i) }
 
-// Kernel multiplies and squares modulo a fixed modulus. Scratch is the number of words of t, the
-// working memory.
+// Kernel holds the multiplication and squaring functions under test, bound to a fixed modulus.
+// Scratch is the length in words of their scratch buffer t.
 type Kernel struct {
 	Mul     func(z, x, y, t []uint64)
 	Sqr     func(z, x, t []uint64)

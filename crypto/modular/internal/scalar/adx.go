@@ -7,9 +7,10 @@ import "golang.org/x/sys/cpu"
 // ADX returns the assembly kernel, or nil if this build does not include it or the processor does
 // not support its instructions.
 //
-// It works on blocks of eight digits. Digits outside a full block cost more, so multiples of eight
-// are the best sizes. From 64 digits on, multiples of sixteen are best, because products are then
-// split into halves. Memory aligned to 64 bytes is slightly faster.
+// The kernel works on blocks of eight digits and handles leftover digits more slowly, so it is most
+// efficient when the digit count is a multiple of eight. For 64 digits or more, multiples of
+// sixteen are best, because they use Karatsuba multiplication. Memory aligned to 64 bytes is
+// slightly faster.
 func ADX() *Kernel {
 	if !cpu.X86.HasBMI2 || !cpu.X86.HasADX {
 		return nil
@@ -22,7 +23,7 @@ func pickADX(z, table []uint64, index uint64) { selectADX(z, table, len(table)/l
 // usesKaratsuba reports whether n-digit operands are split into halves for Karatsuba
 // multiplication, which needs three half-size products instead of four. At 64 digits, this was
 // measured to save a sixth of the time for a product and a twentieth for a square; smaller sizes
-// gain nothing. Each half should consist of whole eight-digit blocks.
+// gain nothing. n must be a multiple of 16 so that each half consists of whole eight-digit blocks.
 func usesKaratsuba(n int) bool { return n >= 64 && n%16 == 0 }
 
 func multiplyADX(t, x, y, work []uint64) {
@@ -32,8 +33,8 @@ func multiplyADX(t, x, y, work []uint64) {
 		return
 	}
 	h := n / 2
-	// The middle term comes from (x₀-x₁)·(y₀-y₁) = x₀·y₀ + x₁·y₁ - (x₀·y₁ + x₁·y₀). The magnitude
-	// and sign of this product are stored separately.
+	// With x and y split into halves, Karatsuba's middle term x₀·y₁ + x₁·y₀ equals x₀·y₀ + x₁·y₁ -
+	// (x₀-x₁)·(y₀-y₁). The magnitude and sign of the last product are stored separately.
 	middle, work := work[:n], work[n:]
 	sign := differenceADX(t[:h], x[:h], x[h:]) ^ differenceADX(t[h:n], y[:h], y[h:])
 	multiplyADX(middle, t[:h], t[h:n], work)

@@ -40,7 +40,7 @@ type Kernel struct {
 	pick     func(z, table []uint64, index uint64) // implements Select
 }
 
-// Mul sets z to x·y/R mod m, below R. All arguments have the same number of digits, from 1 to
+// Mul sets z to x·y/R mod m, with z < R. z, x, y and m have the same number of digits n, from 1 to
 // MaxDigits. The modulus m is odd, and k0 is -m⁻¹ mod 2^64.
 //
 // z can be the same slice as x or y, and x can be the same as y, but they must not overlap
@@ -74,8 +74,8 @@ func splitScratch(t []uint64, z, x, y, m int) (product, work []uint64) {
 	return t[:2*z], t[2*z : Scratch(z)]
 }
 
-// Select sets z to entry index of the table, or to zero if there is no such entry. The table
-// consists of consecutive entries of len(z) words; z must not be part of it. Select always reads
+// Select sets z to the table entry with the given index, or to zero if there is no such entry.
+// table consists of consecutive entries of len(z) words and must not overlap z. Select always reads
 // the whole table. It panics if z or the table is empty, or if the table ends with an incomplete
 // entry.
 func (k *Kernel) Select(z, table []uint64, index uint64) {

@@ -8,14 +8,14 @@ import (
 // MaxShift is the largest shift that Shift supports.
 const MaxShift = 62
 
-// Shift sets z to x·2^(shift-64) mod m, below R, for a shift from 0 to MaxShift. All arguments have
+// Shift sets z to x·2^(shift-64) mod m, with z < R, for a shift from 0 to MaxShift. z, x and m have
 // the same number of digits, from 1 to MaxDigits. The modulus m is odd, and k0 is -m⁻¹ mod 2^64. z
 // can be the same slice as x. Neither branches nor addresses depend on the values or the shift.
 // Shift panics if a length or the shift is out of range.
 //
-// Shift performs a Montgomery reduction of x·2^shift by one digit. Since 2^64 = 4^32, it can
-// multiply by a power of 4 at the cost of a single row of digit products, whereas Mul needs a row
-// for every digit.
+// Shift performs a Montgomery reduction of x·2^shift by one digit. With an even shift, this
+// multiplies x by a power of 4, namely 4^(shift/2-32). For n digits, it needs about n digit
+// products, whereas the cost of Mul is roughly quadratic in n.
 func Shift(z, x, m []uint64, k0, shift uint64) {
 	n := len(z)
 	if n < 1 || n > MaxDigits || len(x) != n || len(m) != n || shift > MaxShift {
