@@ -1,11 +1,11 @@
-// Package party implements the state machine at the core of every party, a pure fold over the log.
+// Package party implements the state machine with which every party processes the shared log.
 //
 // A [Machine] consumes events (heads and parts accepted by schema.Open) and returns effects:
 // records to append, parts to fetch, or the end of the session. Package party/node performs them;
 // the machine uses no clock, file or network. Its behaviour is determined by its session, its
 // [Identity], its input and the log. The exception is ML-KEM encapsulation, which uses system
-// randomness; the party seals the result to itself. PROTOCOL.md in this directory specifies the
-// protocols, and SECURITY.md describes the threat model.
+// randomness; the party saves the result on the log, encrypted to itself. PROTOCOL.md in this
+// directory specifies the protocols, and SECURITY.md describes the threat model.
 //
 // # The five packages that a program needs
 //
@@ -26,8 +26,8 @@
 // The protocols:
 //
 //   - [riskprop/party/keygen] and [riskprop/party/propagate] implement the rounds a [Machine] runs.
-//   - [riskprop/party/month] folds the events by which banks agree to start a month. It only reads
-//     them; riskprop.Month does a bank's monthly work.
+//   - [riskprop/party/month] interprets the events by which banks agree to start a month. It only
+//     reads them; riskprop.Month does a bank's monthly work.
 //   - [riskprop/party/plain] computes the same scores without encryption.
 //   - [riskprop/schema] defines the records, their subjects and their signatures.
 //
@@ -86,7 +86,7 @@
 //   - A slot is the address of a record. It is written at most once.
 //   - A vote is a head that proposes to complete a round without the members it lists.
 //   - An excluded member was omitted from the previous round. It may rejoin.
-//   - An abort is a head with which a member ends the session.
+//   - An abort is a head with which a member ends the session or, in a round with votes, leaves it.
 //   - An ignored record is one that no member signed, or that repeats an earlier one.
 //
 // # Rounds

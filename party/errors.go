@@ -8,12 +8,13 @@ import (
 	"riskprop/schema"
 )
 
-// ErrStale is returned for an event that was applied before, or belongs to an earlier round or
-// another session.
+// ErrStale is returned for an event that the machine does not need, such as a duplicate, a record
+// from an earlier round or another session, or a head from a member that has left.
 var ErrStale = errors.New("event is stale")
 
-// ErrSplit indicates that a member signed a transcript different from this party's. Either the log
-// showed them different records, or the member signed a history it did not read.
+// ErrSplit indicates that a member's head does not match this party's view of the log: it has a
+// different transcript or arrives out of order. Either the log showed the two parties different
+// records, or the member signed a history it did not read.
 var ErrSplit = errors.New("split view: the parties have different transcripts of the session")
 
 // ErrInput indicates that this party was restarted with an input, manifest or identity that does
@@ -21,8 +22,8 @@ var ErrSplit = errors.New("split view: the parties have different transcripts of
 // members are not told.
 var ErrInput = errors.New("this party has already published different records, based on other input or terms")
 
-// ErrMissing indicates that the log has no record matching a part listed in a member's head. Either
-// the log lost the part, or the member never wrote it.
+// ErrMissing indicates that a part or page to which a member's head refers is missing from the log
+// or has different content. Either the log lost the record, or the member never wrote it.
 var ErrMissing = errors.New("the log does not hold what was signed")
 
 // ErrDeadline indicates that the session's deadline has passed. Its text is a fragment that the

@@ -9,9 +9,10 @@ import (
 	"riskprop/crypto/seal"
 )
 
-// NewHybridKeys is like [NewSessionKeys], but returns the protocol 6 keys used until the [Hybrid]
-// rounds finish. The key for the member's messages to itself is derived from its seed instead of
-// its X25519 key, so it is post-quantum from the start.
+// NewHybridKeys is like [NewSessionKeys], but for protocol 6. The keys it returns are used until
+// the [Hybrid] key exchange finishes. The key for the member's messages to itself is derived from
+// the identity's seed instead of by X25519, so those messages have post-quantum protection from the
+// start.
 func NewHybridKeys(id *Identity, session Session, input [32]byte) (SessionKeys, error) {
 	keys, err := NewSessionKeys(id, session, input)
 	if self, member := session.Roster.Index(id.name); member && err == nil {
@@ -21,11 +22,12 @@ func NewHybridKeys(id *Identity, session Session, input [32]byte) (SessionKeys, 
 	return keys, err
 }
 
-// Hybrid prepends two key exchange rounds to next. They mix ML-KEM-768 secrets into every pairwise
-// key, and fresh randomness into each party's root key. See PROTOCOL.md, section 1.9.
+// Hybrid returns the first of two key exchange rounds, after which the session continues with next.
+// The exchange mixes ML-KEM-768 secrets into the key of every pair of members, and fresh randomness
+// into the key that seeds each party's [Secrets]. See PROTOCOL.md, section 1.9.
 func Hybrid(members int, next Round) Round { return &sealKeys{members, next} }
 
-// sealKeys is the round in which every member broadcasts its encapsulation key.
+// sealKeys is the round in which every member broadcasts its public ML-KEM key.
 type sealKeys struct {
 	members int
 	next    Round

@@ -39,7 +39,7 @@ func (id *Identity) Public() schema.Member {
 	return schema.Member{Name: id.name, Sign: [32]byte(id.sign.Public().(ed25519.PublicKey)), Seal: id.seal.Public()}
 }
 
-// Format prints only the member's name for every verb, to avoid leaking keys.
+// Format implements [fmt.Formatter]. It prints only the member's name, to avoid leaking keys.
 func (id *Identity) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, id.name) }
 
 // SessionKeys holds a party's secrets for one session, excluding its signing key. Together with the
@@ -101,5 +101,5 @@ func ParseSessionKeys(data []byte, roster *schema.Roster) (SessionKeys, error) {
 	return keys, nil
 }
 
-// Format prints only the type name for every verb, to avoid leaking keys.
+// Format implements [fmt.Formatter]. It prints only the type name, to avoid leaking keys.
 func (SessionKeys) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "party.SessionKeys") }

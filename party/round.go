@@ -36,7 +36,8 @@ type Collector interface {
 type Releaser interface {
 	Round
 	// Release returns the round without the data that only Send needs. The machine calls it once
-	// this party's head is on the log, and does not call Send afterwards.
+	// this party's head is on the log. After that, Send is called only by [Machine.VerifyOwn] or to
+	// recompute a withheld [Message].
 	Release() Round
 }
 
@@ -52,20 +53,21 @@ type Plan struct {
 
 	// Majority indicates that, from this round on, the session can continue without some members as
 	// long as a majority of the roster remains. Votes decide who is omitted. Such a round has no
-	// collector, and should contain only broadcasts and messages from a member to itself: an
-	// invalid private message would be visible only to its recipient, and would end the session for
-	// that member.
+	// collector, and should contain only broadcasts and messages from a member to itself. An
+	// invalid private message would end the session for its recipient, and no other member could
+	// see why.
 	Majority bool
 
 	// Protocol is the session's protocol version; 0 means schema.Protocol. It is read only from the
 	// first round's plan.
 	Protocol uint8
 
-	// The following fields are for progress reports and measurements.
+	// The following fields describe the session's progress, mainly for reports and measurements.
+	// Package riskprop also relies on Phase to detect the first round that sends scores.
 	About   About
 	Phase   string   // name of the protocol phase that contains the round
-	Attempt int      // attempt number, starting at 1; 0 if the round is not part of an attempt
-	Search  bool     // whether more attempts may add an unknown number of rounds before Rest
+	Attempt int      // number of attempts so far to find a modulus; 0 outside key generation
+	Search  bool     // whether an unknown number of rounds may precede those listed in Rest
 	Rest    []string // names of the rounds that follow, if all goes well
 
 	hybrid bool // whether the party's keys change after this round; see Hybrid
@@ -116,12 +118,13 @@ type Message struct {
 	// of the party could not reproduce. The copy on the log takes precedence and is returned by
 	// [Secrets.Restored].
 	Fresh bool
-	// Pinned is like Fresh, but applies only to the first part, which holds a setting that could
-	// change across a restart. The other parts do not depend on it and are written concurrently.
+	// Pinned marks a message whose first part holds a setting that could change across a restart.
+	// As with Fresh, a copy of that part on the log takes precedence. The other parts do not depend
+	// on the setting and are written concurrently.
 	Pinned bool
 	// Whole makes the message bypass the round's [Collector], so that it is verified and delivered
-	// in the [Inbox]. Set it on a party's message to itself in round 0; otherwise a collector would
-	// keep that message from being mixed into later randomness.
+	// in the [Inbox]. If round 0 has a collector, set Whole on a party's message to itself: the
+	// machine takes that message from the Inbox to seed the party's later randomness.
 	Whole bool
 }
 
@@ -137,18 +140,20 @@ type Chunk struct {
 
 // Inbox holds the messages a party can read from a completed round, indexed by sender.
 type Inbox struct {
-	Self       int       // index of this party, or -1 for an auditor
-	Transcript [32]byte  // hash chain over all earlier rounds
-	Absent     Set       // members omitted from this round; their messages are nil
-	Lost       Set       // absent members that signed a different view of the log; their heads may have been lost
-	Left       []error   // why members left, such as a [Blame], an [Aborted] or an error wrapping [ErrSplit]
-	Broadcast  [][]byte  // messages to all
-	Private    [][]byte  // messages to this party, its own included
-	Collected  Collector // the plan's collector; if set, Broadcast and Private hold only messages marked Whole
+	Self       int      // index of this party, or -1 for an auditor
+	Transcript [32]byte // hash chain over all earlier rounds
+	Absent     Set      // members omitted from this round; their messages are nil
+	// Lost is the set of members that have no head in this round and were dropped during it because
+	// of [ErrSplit]. The log may have lost their heads.
+	Lost      Set
+	Left      []error   // why members left, such as a [Blame], an [Aborted] or an error wrapping [ErrSplit]
+	Broadcast [][]byte  // messages to all
+	Private   [][]byte  // messages to this party, its own included
+	Collected Collector // the plan's collector; if set, Broadcast and Private hold only messages marked Whole
 }
 
-// EachToEach plans a message from each member with an index below senders to every member,
-// including itself. Each message has count elements of width bytes.
+// EachToEach plans a message from each of the members 0 to senders-1 to every member, including the
+// sender itself. Each message has count elements of width bytes.
 func EachToEach(members, senders, width, count int) []Message {
 	var messages []Message
 	for from := range senders {

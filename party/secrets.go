@@ -25,7 +25,7 @@ type Secrets struct {
 	restored   map[int][]byte
 }
 
-// Format prints only the type name for every verb, to avoid leaking secrets.
+// Format implements [fmt.Formatter]. It prints only the type name, to avoid leaking secrets.
 func (s *Secrets) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "party.Secrets") }
 
 // Self returns the index of the party in the roster.
@@ -41,8 +41,9 @@ func (s *Secrets) Stream(label string) io.Reader {
 	return sample.Stream(seal.Derive(s.keys.root[:], "riskprop/v1 stream "+label, s.number, s.transcript[:]))
 }
 
-// SessionStream is like [Secrets.Stream], but label gives the same stream in every round once the
-// root key is final, that is, after round 0 and any [Hybrid] rounds.
+// SessionStream is like [Secrets.Stream], but the stream does not depend on the round number or
+// transcript. After round 0 and any [Hybrid] rounds, which change the party's keys, a label gives
+// the same stream for the rest of the session.
 func (s *Secrets) SessionStream(label string) io.Reader {
 	return sample.Stream(seal.Derive(s.keys.root[:], "riskprop/v1 session stream "+label))
 }

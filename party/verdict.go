@@ -10,7 +10,8 @@ import (
 type Verdict string
 
 // Possible verdicts. All except VerdictFailed and VerdictInput mean that the session is over.
-// Honest parties can differ: one party's refusal, for example, reaches the others as an abort.
+// Honest parties can reach different verdicts: for example, one party's refusal appears to the
+// others as an abort.
 const (
 	VerdictDone     Verdict = "done"     // the session produced a result
 	VerdictBlame    Verdict = "blame"    // a member broke the protocol; see Blame

@@ -10,13 +10,13 @@ import (
 	"riskprop/schema"
 )
 
-// writer turns the chunks of a round into sealed parts and the head.
+// writer turns the output of Round.Send into log records: parts, pages and the head.
 type writer struct {
 	machine *Machine
 	yield   func(Effect, error) bool
 	pending []pendingMessage // indexed by recipient, with a final entry for the broadcast
 	batch   []outgoingPart   // parts waiting to be sealed by flush
-	refs    []schema.Ref     // refs of the parts flushed so far
+	refs    []schema.Ref     // sizes and digests of the parts flushed so far
 
 	withheld []Effect // parts to write once all heads are on the log
 }
@@ -53,11 +53,12 @@ func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
 // newly computed one.
 func (m Message) firstWins(part int) bool { return m.Fresh || (m.Pinned && part == 0) }
 
-// lookup yields Lookup effects for sealed parts this party may already have written. It returns
-// false if the caller stops iterating. The caller handles each effect by calling Restore, which
-// extends m.restored; lookup moves to the next message as soon as a slot adds nothing. Broadcasts
-// are not looked up: they are unsealed, so anyone could have written them. If onlyFirstWins is set,
-// lookup covers only parts that cannot be recomputed.
+// lookup yields Lookup effects for sealed parts this party may already have written. The caller
+// handles each effect by calling Restore. As soon as a part is not restored, lookup moves to the
+// next message. It returns false if the caller stops iterating.
+//
+// Broadcasts are not looked up: without a head, nothing proves who wrote them. If onlyFirstWins is
+// set, lookup covers only parts that cannot be recomputed.
 func (w *writer) lookup(onlyFirstWins bool) bool {
 	m := w.machine
 	for _, message := range m.plan.Messages {
@@ -185,8 +186,9 @@ func (w *writer) end(message Message) bool {
 	return true
 }
 
-// writePart adds a part to the batch and flushes the batch when full. The batch size grows with the
-// number of parts already flushed, so batching delays a round's upload by at most a sixteenth.
+// writePart adds a part to the batch and flushes the batch when it is full. So that batching adds
+// little delay, a batch holds no more than a sixteenth of the number of parts already flushed, but
+// at least one part. It returns false if the caller stops iterating.
 func (w *writer) writePart(message Message, data []byte) bool {
 	pending := w.pendingTo(message.To)
 	to := recipient(w.machine.session.Roster, message.To)
@@ -200,8 +202,9 @@ func (w *writer) writePart(message Message, data []byte) bool {
 	return len(w.batch) < min(len(w.refs)/16, maxBatch) || w.flush()
 }
 
-// flush seals the batched parts in parallel and yields them, holding back withheld parts while the
-// round is open. It returns false if the caller stops iterating.
+// flush encodes and seals the batched parts in parallel and yields an Append effect for each. Parts
+// of a Withheld message are saved in w.withheld, and are yielded only if the round is closed. It
+// returns false if the caller stops iterating.
 func (w *writer) flush() bool {
 	m, batch := w.machine, w.batch
 	records, refs := make([][]byte, len(batch)), make([]schema.Ref, len(batch))
@@ -232,8 +235,9 @@ func (m *Machine) sealPart(p outgoingPart) []byte {
 	return m.keys.pairs[p.message.To].Seal(schema.Encode(p.body), []byte(p.slot.Subject()), m.heads.transcript[:])
 }
 
-// sendWithheld yields this party's withheld parts unless they are all on the log already. It
-// returns false if the caller stops iterating or an error was yielded.
+// sendWithheld yields the parts that this party held back until the round's heads were complete,
+// unless they are all on the log already. It returns false if the caller stops iterating or an
+// error was yielded.
 func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 	anyUnwritten := false
 	for i := range m.parts {
@@ -289,8 +293,8 @@ func (m *Machine) recomputeWithheld(yield func(Effect, error) bool) bool {
 	return true
 }
 
-// withholding returns the members whose withheld parts are still unread. The set is empty until the
-// round is closed.
+// withholding returns the senders of Withheld messages that this party has not fully read. The set
+// is empty until the round is closed.
 func (m *Machine) withholding() Set {
 	var set Set
 	for _, p := range m.parts {

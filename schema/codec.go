@@ -13,8 +13,8 @@ type Body interface {
 	envelope | Head | head6 | monthHead | vote | PartBody | KeygenManifest | PropagateManifest | Announcement
 }
 
-// Encode returns the canonical encoding of a body. Structs are arrays, and integers are as short as
-// possible.
+// Encode returns the canonical msgpack encoding of body. Structs are encoded as arrays, and
+// integers in their shortest form.
 func Encode[B Body](body B) []byte {
 	var out bytes.Buffer
 	if part, ok := any(body).(PartBody); ok {
@@ -46,14 +46,14 @@ func (e *compareWriter) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// WriteByte saves the encoder an allocation for each byte.
+// WriteByte implements io.ByteWriter, which lets the msgpack encoder avoid an allocation per byte.
 func (e *compareWriter) WriteByte(b byte) error {
 	_, err := e.Write([]byte{b})
 	return err
 }
 
-// Decode decodes a body of at most limit bytes. It refuses every encoding that is not the canonical
-// one of [Encode]. The errors wrap [ErrUntrusted].
+// Decode decodes raw, which must be at most limit bytes long. It accepts only the canonical
+// encoding that [Encode] produces. All errors wrap [ErrUntrusted].
 func Decode[B Body](raw []byte, limit int) (B, error) {
 	var body, none B
 	if len(raw) > limit {

@@ -12,12 +12,12 @@ const (
 )
 
 // checkShape checks the structure of a msgpack document, without allocating memory. The document
-// must be a single array. It is refused if a length exceeds the remaining bytes, if it is nested
-// too deeply or has more than maxElements elements, if it contains maps, floats or extensions,
-// which this package never writes, or if there are bytes after its end.
+// must be a single array with no trailing bytes. It is rejected if a length exceeds the remaining
+// bytes, if it exceeds maxDepth or maxElements, or if it contains maps, floats, signed integers or
+// extensions.
 //
-// This must happen before decoding. The decoder allocates as much memory as a length declares
-// before it reads the data, and it recurses without a limit.
+// The check must precede decoding, because the decoder allocates memory for a declared length
+// before reading the data, and recurses without a limit.
 func checkShape(raw []byte) error {
 	if len(raw) == 0 || !isArray(raw[0]) {
 		return untrusted("not a msgpack array")

@@ -15,16 +15,17 @@ import (
 
 // Size limits for heads and parts.
 const (
-	// MaxHead is the maximum size of a head record in bytes. The log allows 60,000 bytes for a
-	// message carrying a head, which leaves 2,656 for headers that need only a few hundred.
+	// MaxHead is the maximum size of a head record in bytes. A NATS message that carries a head is
+	// limited to 60,000 bytes. That leaves 2,656 bytes for its headers, which need only a few
+	// hundred.
 	MaxHead     = 56 << 10
 	MaxRecord   = 512 << 10 // maximum size of a part record in bytes
 	maxReason   = 400       // maximum length of Abort.Reason in bytes
 	maxSoftware = 64        // maximum length of Head.Software in bytes
 )
 
-// PerPage is the number of parts listed in each page, and the most listed in the head itself. That
-// many fit in MaxHead even with the longest recipient names.
+// PerPage is the maximum number of parts that a party lists in one page or head. A list of this
+// length fits in MaxHead bytes even with the longest recipient names.
 const PerPage = 750
 
 // Protocol is the protocol version of sessions with a version 1 manifest; see also [Protocol5].
@@ -43,8 +44,9 @@ const (
 )
 
 // Head is the signed record that ends a member's turn in a round. It lists all parts the member
-// writes in the round, including withheld parts written later. A long list starts in pages that
-// precede the head on the log. A vote lists members instead of parts.
+// writes in the round, including any that are withheld until all heads are on the log. If the list
+// is too long, its beginning goes into pages, which precede the head. Pages, votes and notes also
+// use this type; see [Kind].
 type Head struct {
 	Transcript [32]byte // transcript at the start of the round
 	Kind       Kind
@@ -54,8 +56,12 @@ type Head struct {
 	Abort      *Abort   // set if the member aborts the session instead of taking part in the round
 	Software   string   // sender's self-reported program version; at most 64 bytes
 	Absent     []string `msgpack:"-"` // members that a vote proposes to omit, in roster order
-	Protocol   uint8    `msgpack:"-"` // version, or 0 for [Protocol]; the only field set if Open cannot read the head
-	Note       *Note    `msgpack:"-"` // content of a Noted head; before protocol 6, Open parses it from an abort
+	// Protocol is the head's protocol version; 0 means the constant [Protocol]. It is the only
+	// field set if [Open] returns a head that it could not decode or validate.
+	Protocol uint8 `msgpack:"-"`
+	// Note is the content of a head of kind Noted. Before protocol 6, notes are sent as aborts, and
+	// [Open] parses Note from the abort's reason.
+	Note *Note `msgpack:"-"`
 
 	Month *MonthEvent `msgpack:"-"` // set instead of Note if a Noted head carries a month event
 }
@@ -95,8 +101,8 @@ type envelope struct {
 	Signature [64]byte
 }
 
-// Event is a record that passed [Open]. It is a head with a valid signature, of any kind, or a part
-// that still has to be verified.
+// Event is a record accepted by [Open]: either a head of any kind with a valid signature, or a part
+// that has yet to be checked with [Ref.Verify].
 type Event struct {
 	Slot   Slot
 	Raw    []byte
@@ -104,10 +110,14 @@ type Event struct {
 	Head   *Head // nil for a part
 }
 
-// Open checks a record from the log and returns it as an Event. For a head, Open verifies the
-// signature and, if it is of a known protocol, the contents. For a part, it checks only the
-// subject and the size, since [Ref.Verify] compares the part with its sender's head. All errors
-// wrap [ErrUntrusted].
+// Open checks a record from the log and returns it as an Event. All errors wrap [ErrUntrusted].
+//
+// For a head, Open verifies the signature and validates the contents. Invalid contents are an error
+// only in protocol 4. A correctly signed head of another version that is invalid or unsupported is
+// returned with only Protocol set.
+//
+// For a part, Open checks only the subject and the size. Use [Ref.Verify] to compare the part with
+// its sender's head.
 func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	slot, err := ParseSubject(subject)
 	if err != nil {
@@ -145,8 +155,9 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	case signed.Protocol == Protocol && err != nil:
 		return Event{}, err
 	case err != nil || !Speaks(int(signed.Protocol)):
-		// Return an empty head instead of an error, which would make callers ignore it. In a
-		// protocol 4 session, older parties that cannot decode protocol 5 still act on this head.
+		// Return an empty head, because an error would make callers ignore the record. Older
+		// programs that support only protocol 4 cannot validate this head and act on its version
+		// alone, so newer programs in the same session must act on it too.
 		head = Head{Protocol: signed.Protocol}
 	case !ProtocolFeatures(signed.Protocol).TypedHeads && head.Abort != nil:
 		head.parseLegacyAbort()
@@ -306,8 +317,8 @@ func (h *Head) For(to string) []Ref {
 	return h.Parts[first : first+count]
 }
 
-// Follows checks that h's part list continues that of pages, which holds the combined list of all
-// preceding pages. An error means that the sender violated the protocol.
+// Follows checks that h.Parts continues where pages.Parts ends. The pages argument holds the
+// combined part list of all preceding pages. An error means that the sender violated the protocol.
 func (h *Head) Follows(pages *Head) error {
 	if len(h.Parts) == 0 {
 		return nil
