@@ -7,13 +7,13 @@
 // [StartFile] runs one server of a consortium from a configuration file. Package bus/serverconf
 // writes these files.
 //
-// A server syncs every write to disk before it acknowledges it. This is not NATS's default, and
-// both functions fail if the server does not do it. They also lock the store directory, because a
-// NATS server would open a directory that is already in use, and corrupt it. The server does not
-// handle signals.
+// A server with JetStream must sync every write to disk before acknowledging it, which is not the
+// NATS default. Start and StartFile fail if it does not. They also lock the store directory,
+// because a second NATS server would otherwise open the same directory and corrupt it. The server
+// does not handle signals.
 //
-// nats-server deletes any stream that it fails to open. Both functions return an error instead, and
-// preserve the stream's files.
+// nats-server deletes any stream that it fails to open. Start and StartFile preserve the stream's
+// files and return an error instead.
 //
 // No other package runs nats-server.
 //
@@ -45,16 +45,17 @@ import (
 )
 
 const (
-	// maxPayload is the maximum size of a client's message in bytes. It is larger than a record
-	// with its headers.
+	// maxPayload is the maximum size of a client's message in bytes. It is large enough for any log
+	// record plus its NATS headers.
 	maxPayload = 8 << 20
 	// startTimeout limits the wait for the server to become ready. startPoll is the polling
 	// interval during that wait.
 	startTimeout = 60 * time.Second
 	startPoll    = 50 * time.Millisecond
 	lockName     = "riskprop.lock"
-	// releaseInterval is how often to check whether a stream that was skipped at startup has since
-	// been repaired, so that its hard links can be removed.
+	// releaseInterval is how often to check whether the server has loaded the streams that it
+	// skipped at startup. Until a stream is loaded, hard links protect its files from deletion; see
+	// keeper.
 	releaseInterval = time.Second
 )
 
@@ -93,7 +94,9 @@ type Server struct {
 	lock *os.File
 	stop sync.Once
 
-	releasing sync.WaitGroup // tracks the goroutine that removes hard links; it exits soon after the server stops
+	// releasing tracks the goroutine that removes the protective hard links to stream files (see
+	// keeper.release). The goroutine exits soon after the server stops, if not before.
+	releasing sync.WaitGroup
 
 	reloads atomic.Int64
 }
@@ -112,10 +115,10 @@ func Start(cfg Config) (*Server, error) {
 // connections. In a cluster, JetStream is unavailable until a majority of the servers is running;
 // StartFile logs a notice about this.
 //
-// The file must enable JetStream, name a store directory, and set sync_interval to always. A server
-// for a bank's workers, whose server_name begins with riskprop-workers, may omit JetStream. The
-// file must require authentication for all clients and TLS for remote ones. Its logging settings
-// are ignored in favour of logger.
+// The file must enable JetStream, name a store directory, and set sync_interval to "always". The
+// exception is a server that relays jobs to a bank's workers: it may omit JetStream if its
+// server_name begins with "riskprop-workers". The file must also require authentication for all
+// clients and TLS for remote ones. Its logging settings are ignored in favour of logger.
 //
 // StartFile returns the same errors as Start. If the file is unusable, the error wraps ErrConfig
 // and gives the reason.
@@ -144,9 +147,10 @@ func (s *Server) Reload(path string) error {
 		if err != nil {
 			return err
 		}
-		// Avoid a data race: nats-server 2.15 deep-compares old and new nkey users, reading their
-		// live accounts without a lock. Issued is compared before the account, so changing it ends
-		// the comparison early. The field matters only for JWT users.
+		// Avoid a data race in nats-server 2.15. On reload, it deep-compares the old and new nkey
+		// users, and reads their accounts without a lock. The Issued field is compared first, so
+		// giving it a new value stops the comparison before it reaches the account. Issued
+		// otherwise matters only for JWT users.
 		stamp := s.reloads.Add(1)
 		for _, user := range opts.Nkeys {
 			user.Issued = stamp
@@ -158,14 +162,14 @@ func (s *Server) Reload(path string) error {
 	return nil
 }
 
-// reconnectReports is the number of failed attempts to reconnect to another server per logged
-// error. There are several attempts a second while that server is down.
+// reconnectReports limits logging while another server of the cluster is down: one in this many
+// failed reconnection attempts is logged as an error. There are several attempts a second.
 const reconnectReports = 600
 
 // readFile reads and checks a configuration file.
 func readFile(path string) (*server.Options, error) {
 	opts, err := server.ProcessConfigFile(path)
-	if err != nil { // redact the route secret, which the error may quote as part of a server URL
+	if err != nil { // redact the cluster's password, which the error may quote as part of a server URL
 		return nil, fmt.Errorf("%w: %s", ErrConfig,
 			regexp.MustCompile(`//[^"]*@`).ReplaceAllString(strings.TrimSpace(err.Error()), "//…@"))
 	}
@@ -215,8 +219,8 @@ func isLoopback(host string) bool {
 }
 
 // CheckCertificates checks the certificates named in the configuration file at path. The error
-// wraps certificate.ErrUseless if a certificate is unusable, and ErrConfig if the file is. The
-// warnings describe non-fatal problems and their remedies.
+// wraps certificate.ErrUseless for an unusable certificate, and ErrConfig for an unusable
+// configuration. The warnings describe non-fatal problems and their remedies.
 func CheckCertificates(path string, now time.Time) (warnings []string, err error) {
 	opts, err := readFile(path)
 	if err != nil {
@@ -253,8 +257,8 @@ func CheckCertificates(path string, now time.Time) (warnings []string, err error
 }
 
 // Secrets returns the files that only the server should be able to read: the configuration file at
-// path, which may contain the route secret, and the private key files it names. The error wraps
-// ErrConfig if the file cannot be read or parsed.
+// path, which may contain the cluster's password, and the private key files it names. The error
+// wraps ErrConfig if the configuration cannot be read or parsed.
 func Secrets(path string) ([]string, error) {
 	fields, err := conf.ParseFile(path)
 	if err != nil {
@@ -297,8 +301,8 @@ func options(cfg Config) *server.Options {
 	}
 }
 
-// start locks the store directory and runs a server on it. If the server fails, start unlocks the
-// directory.
+// start runs a server. If the server has a store, start first creates and locks the store
+// directory, and unlocks it again if startup fails.
 func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	if isWorkerServer(opts) {
 		return run(opts, logger)
@@ -318,8 +322,8 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// runOnStore runs a server on a store that the caller has locked, using a keeper to protect the
-// streams from deletion.
+// runOnStore runs a server on a store directory that the caller has locked. It hard-links the
+// streams' files first, so that they can be restored if nats-server deletes them; see keeper.
 func runOnStore(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	if err := checkStore(opts); err != nil {
 		return nil, err
@@ -386,7 +390,7 @@ func waitReady(ns *server.Server, log *logger, hasStore bool) error {
 	return nil
 }
 
-// InProcessConn returns the client's end of a new connection.
+// InProcessConn opens an in-memory connection to the server and returns the client's end.
 func (s *Server) InProcessConn() (net.Conn, error) {
 	return s.nats.InProcessConn()
 }
@@ -395,8 +399,8 @@ func (s *Server) InProcessConn() (net.Conn, error) {
 // TLS.
 func (s *Server) URL() string { return s.nats.ClientURL() }
 
-// HasStore reports whether the server runs JetStream. It is false only for a server for a bank's
-// workers.
+// HasStore reports whether the server runs JetStream. Only a server that relays jobs to a bank's
+// workers can run without it.
 func (s *Server) HasStore() bool { return s.lock != nil }
 
 // Accounts returns the number of loaded NATS accounts, including the server's built-in ones.

@@ -36,9 +36,9 @@ func checkStore(opts *server.Options) error {
 	return nil
 }
 
-// hasOrphans reports whether any of streams was created outside a cluster. Merely starting in a
-// cluster writes cluster metadata, so even if metadata exists, an unreplicated stream that predates
-// it is an orphan.
+// hasOrphans reports whether any of the given streams was created by a standalone server. That is
+// true of all streams in a store without cluster metadata. Merely starting in a cluster writes this
+// metadata, so hasOrphans also looks for unreplicated streams that are older than the metadata.
 func hasOrphans(store fs.FS, streams []string) bool {
 	metadata, _ := fs.Glob(store, "*/_js_/_meta_")
 	if len(metadata) == 0 {

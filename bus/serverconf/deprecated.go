@@ -1,7 +1,7 @@
 package serverconf
 
-// AccountsGuide and ScriptGuide are the instructions of release 0.1.0. The value of a constant is
-// part of the API, so they cannot be corrected.
+// AccountsGuide and ScriptGuide are the outdated server setup instructions of release 0.1.0. They
+// cannot be corrected, because the value of an exported constant is part of the API.
 //
 // Deprecated: Use [AccountsInstructions] and [ScriptInstructions].
 const (

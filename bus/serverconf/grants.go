@@ -7,7 +7,8 @@ import (
 )
 
 // Grants lists the subjects in the [Owner] account that a member, the auditor or the viewer may
-// use. They apply to all of the consortium's logs, regardless of name.
+// use. The subjects have a wildcard in place of the log name, so they cover all of the consortium's
+// logs.
 type Grants struct {
 	Services []string // subjects for publishing requests and records
 	Streams  []string // subjects for subscriptions
@@ -23,7 +24,7 @@ const (
 
 // grants returns the subjects that u may use. Members and the auditor can read broadcast records
 // and use their own consumer. A member can also publish under its own name and read the records
-// that it sent or received.
+// that it sent or received. The viewer can only list and describe streams and consumers.
 func (c Config) grants(u User) Grants {
 	if u == c.viewer() && c.Viewer != "" {
 		return viewerGrants()
@@ -67,11 +68,14 @@ func getSent(u User) string { return get + parts + "*." + u.Name + ".*" }
 
 // importSubject returns the subject under which u's account imports service.
 //
-// The server answers a request once per matching import, and getSent overlaps the services that
-// read broadcast parts and parts addressed to u. Subjects cannot express "any other recipient", and
-// a list of recipients would miss former members. To avoid duplicate replies, a subject mapping in
-// the account swaps the stream ($1) and recipient ($6) tokens of these requests so that they match
-// no other import, and this import swaps them back. The swapped subject needs no extra permission.
+// The subject getSent(u) needs special handling. It overlaps the subjects for reading broadcast
+// parts and parts addressed to u, and the server would reply once per matching import. The overlap
+// cannot be removed: wildcards cannot express "any other recipient", and a list of recipients would
+// miss former members.
+//
+// Instead, a subject mapping in u's account swaps the stream ($1) and recipient ($6) tokens of
+// these requests, so that they match only this import, which swaps them back. The swapped subject
+// needs no extra permission.
 func importSubject(u User, service string) string {
 	subject := numberWildcards(localSubject(service))
 	if service == getSent(u) {

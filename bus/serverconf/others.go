@@ -107,8 +107,9 @@ func (c Config) RenderScript() (string, error) {
 	return w.String(), nil
 }
 
-// scriptFunctions is the fixed preamble of the nsc script. On exit, the script deletes a partly
-// configured account, because a rerun would not apply settings to an existing account.
+// scriptFunctions is the fixed preamble of the nsc script. If the script exits between creating an
+// account and applying its settings, it deletes the account. Otherwise a rerun would find that the
+// account exists and skip the settings.
 const scriptFunctions = `set -eu
 token=$(mktemp)
 unfinished=
@@ -170,8 +171,8 @@ func (w *writer) comment(text string) {
 	}
 }
 
-// widest returns subjects without duplicates and without any subject that another one's wildcards
-// cover.
+// widest returns subjects in sorted order, omitting duplicates and any subject that is matched by a
+// more general one in the list.
 func widest(subjects []string) []string {
 	slices.Sort(subjects)
 	subjects = slices.Compact(subjects)

@@ -22,8 +22,7 @@ const (
 	accountConnections   = 8
 	accountSubscriptions = 16 // maximum subscriptions per connection
 	// maxQueued is the maximum number of messages waiting to be written to one stream. While the
-	// queue is full, the server rejects further messages to that stream, which affects the member
-	// who writes to it.
+	// queue is full, the server rejects further messages to that stream.
 	maxQueued = 2048
 )
 
@@ -40,7 +39,7 @@ const clusterName = "riskprop"
 func ServerName(server int) string { return "nats-" + strconv.Itoa(server+1) }
 
 // Render returns the configuration file for the server with the given zero-based index. In a
-// cluster, the file contains the route secret. Render fails if [Config.Validate] does.
+// cluster, the file contains c.RouteSecret. Render returns any error from [Config.Validate].
 func (c Config) Render(server int) (string, error) {
 	if err := c.Validate(); err != nil {
 		return "", err
@@ -98,7 +97,8 @@ func (c Config) Render(server int) (string, error) {
 	return w.String(), nil
 }
 
-// accounts writes the Owner account and one account each for the members, auditor and viewer.
+// accounts writes the Owner account, followed by a separate account for each member and for the
+// auditor and viewer, if any.
 func (c Config) accounts(w *writer) {
 	w.block(quote(Owner), func() { c.owner(w) })
 	for _, u := range c.readers() {
@@ -212,7 +212,7 @@ func (w *writer) nested(first string, body func(), last string) {
 	w.line("%s", last)
 }
 
-// tls writes the TLS settings that clients and routes have in common. ca may be empty.
+// tls writes the TLS settings common to client and server-to-server connections. ca may be empty.
 func (w *writer) tls(cert, key, ca string) {
 	w.line("cert_file: %s", quote(cert))
 	w.line("key_file: %s", quote(key))

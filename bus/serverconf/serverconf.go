@@ -10,11 +10,11 @@
 // subjects, and each account imports the ones granted to it. The subjects do not depend on the log
 // names or the number of members.
 //
-// A member's client can therefore publish only under that member's name. Other members' subjects
-// need no deny rule, because they are not routed out of the account. This also covers reply
-// subjects, to which the server itself publishes without a permission check. If all members shared
-// one account, a member could name another member's empty slot as a reply subject, and the server
-// would fill that slot permanently.
+// A member's client can therefore publish only under that member's name. No deny rules are needed:
+// a message published to another member's subject never leaves the sender's account. The same holds
+// for reply subjects, to which the server itself publishes without a permission check. If all
+// members shared one account, a member could name another member's empty slot (a write-once
+// subject) as its reply subject, and the server's reply would fill that slot permanently.
 //
 // In addition, every user has a list of the subjects to which it may publish or subscribe.
 //
@@ -37,8 +37,8 @@
 // chooses, so choosing an API subject would turn each delivery into an API request.
 //
 // The operator can create, change and delete the streams, back them up and restore them. Whoever
-// runs the servers can do that anyway. Signatures, transcripts and the auditor's copy reveal such
-// changes.
+// runs the servers can do that anyway. Signatures, transcripts and the auditor's copy of the log
+// reveal any tampering.
 //
 // The optional viewer has an account of its own, too. It can list and describe the streams, their
 // subjects and their consumers. It cannot read a record, or change anything.
@@ -51,8 +51,8 @@
 // remove its account from the configuration. Each account has limits on connections, subscriptions
 // and message size.
 //
-// Resetting its consumer is the only request that lets a member choose how much data the server
-// sends. The response contains at most all members' heads and is subject to flow control.
+// The only request with which a member can choose how much data the server sends is a consumer
+// reset. At worst, the server resends all members' heads, subject to flow control.
 //
 // The following risks remain:
 //
@@ -96,20 +96,22 @@ const MaxMembers = 31
 
 // User is a NATS user: a consortium member, the auditor, the operator or the viewer.
 type User struct {
-	Name string // must be a single NATS subject token
+	Name string // letters, digits, "_" and "-" only; must not be "all"
 	NKey string // public user nkey, starting with "U"
 }
 
 // Server describes one of the servers.
 type Server struct {
-	Host        string // name or address at which clients and other servers reach it
+	Host        string // host name or IP address that clients and other servers connect to
 	Listen      string // listen address; defaults to Host if it is an IP address or localhost, else 0.0.0.0
 	Port        int    // client port; 0 picks a free port, for tests
 	RoutePort   int    // port for connections from other servers in a cluster
 	MonitorPort int    // monitoring port on the loopback interface; 0 disables monitoring
 	StoreDir    string // directory for the streams; no other server may use it
 	Cert, Key   string // PEM files for client TLS; both may be empty to disable TLS on the loopback interface
-	RouteCert   string // PEM file created by certificate.Routes; required in a cluster with TLS
+	// RouteCert is the PEM file, created by certificate.Routes, that secures connections between
+	// servers. It is required in a cluster with TLS.
+	RouteCert string
 
 	WebsocketPort int   // port for wss:// clients, using Cert; 0 disables WebSocket
 	MaxStore      int64 // storage limit in bytes; 0 means 75 % of the free disk space
@@ -118,10 +120,12 @@ type Server struct {
 // Config describes a consortium and its servers. Paths refer to the servers' file systems, and
 // relative paths are resolved against the server's working directory.
 type Config struct {
-	Members  []User // 1 to 2*MaxMembers entries, since departing and joining members overlap
-	Auditor  *User  // nil if there is none
+	// Members has 1 to 2*MaxMembers entries. The limit is doubled because departing and joining
+	// members both need accounts during a change of membership.
+	Members  []User
+	Auditor  *User // nil if there is none
 	Operator User
-	Viewer   string   // public user key for a tool such as the nats CLI; may be empty
+	Viewer   string   // optional public nkey that lets a tool such as the nats CLI read stream metadata
 	Servers  []Server // either 1 or 3 servers
 
 	// CA is the PEM file of the CA that issued the servers' client-facing certificates. If it is
@@ -249,7 +253,7 @@ func (s Server) listen() string {
 	return "0.0.0.0"
 }
 
-// readers returns the users with an account of their own: the members, the auditor and the viewer.
+// readers returns all users except the operator: the members, then the auditor and viewer, if any.
 func (c Config) readers() []User {
 	out := append([]User(nil), c.Members...)
 	if c.Auditor != nil {
@@ -261,7 +265,7 @@ func (c Config) readers() []User {
 	return out
 }
 
-// isToken reports whether s is a valid single token of a NATS subject.
+// isToken reports whether s is a single subject token made of letters, digits, "_" and "-".
 func isToken(s string) bool { return bus.CheckSubject(s) == nil && bus.Match("*", s) }
 
 // isQuotable reports whether s is free of control characters, as quote requires.

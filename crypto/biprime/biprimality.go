@@ -22,10 +22,11 @@ func NewTrial(b1, b2 int) *Trial { return &Trial{modular.NewDivisors(primes(max(
 // be positive.
 func (t *Trial) Survivors(ns []*big.Int) []bool { return t.divisors.Coprime(ns) }
 
-// ScreenBase returns 4, the base of the first test. It is the same for all moduli and need not be
-// searched for, because (4/n) = 1 for every odd n. As 4 = 2², this only tests
-// 2^((p-1)(q-1)/2) ≡ ±1 (mod n). Nearly all n that are not a product of two primes fail it. That is
-// enough to discard a modulus but not to accept it; moduli that pass are tested again with [Bases].
+// ScreenBase returns 4, the base for the preliminary biprimality test. It suits every modulus,
+// because the Jacobi symbol (4/n) is 1 for every odd n. As 4 = 2², this base only tests whether
+// 2^((p-1)(q-1)/2) ≡ ±1 (mod n). Nearly all n that are not a product of two primes fail the test.
+// That is enough to discard a modulus but not to accept it; moduli that pass are tested again with
+// [Bases].
 func ScreenBase() *big.Int { return big.NewInt(4) }
 
 // Bases returns the index-th biprimality test base for each n in ns: an integer g in [2, n) with
@@ -79,10 +80,10 @@ func drawBase(stream io.Reader, n *big.Int) *big.Int {
 	return g.Add(g, two)
 }
 
-// Exponent returns party i's secret exponent for the biprimality test of n, computed from its
-// pieces p_i and q_i: (n+1-p_1-q_1)/4 for party 1 and (p_i+q_i)/4 for the others [BF97]. Parties
-// are numbered from 1. Exponent panics if the dividend is negative or not a multiple of 4, which
-// means that the pieces are malformed or do not belong to n.
+// Exponent returns party i's secret exponent for the biprimality test of n [BF97]. pi and qi are
+// the party's additive shares (pieces) of the two factors. The exponent is (n+1-pi-qi)/4 for party
+// 1 and (pi+qi)/4 for the others; parties are numbered from 1. Exponent panics if the dividend is
+// negative or not a multiple of 4, which means that the pieces are malformed or do not belong to n.
 func Exponent(i int, n, pi, qi *big.Int) *big.Int {
 	e := new(big.Int).Add(pi, qi)
 	if i == 1 {
@@ -95,10 +96,11 @@ func Exponent(i int, n, pi, qi *big.Int) *big.Int {
 	return e.Rsh(e, 2)
 }
 
-// Passes reports whether v_1 ≡ ±∏_{i>1} v_i (mod n) [BF97]. Here v[i-1] = v_i = g^Exponent(i) mod n
-// is the power computed by party i for a base g with Jacobi symbol 1. If p and q are different
-// primes ≡ 3 (mod 4), the test passes for every base. Values that are not units never pass. Passes
-// panics if there are fewer than two values.
+// Passes reports whether n passes the biprimality test for one base g, that is, whether v[0] ≡
+// ±v[1]·v[2]·… (mod n) [BF97]. Each element of v is g raised to one party's [Exponent] modulo n,
+// starting with party 1, and g has Jacobi symbol 1. If n is the product of two different primes ≡ 3
+// (mod 4), it passes for every such g. The test fails if a value is not coprime to n. Passes panics
+// if there are fewer than two values.
 func Passes(n *big.Int, v []*big.Int) bool {
 	if len(v) < 2 {
 		panic("biprime: the test needs the powers of at least two parties")

@@ -4,10 +4,10 @@
 // generation of RSA keys").
 //
 // A candidate is a pair (p, q) of factors. Each factor is the sum of one secret piece from each
-// party ([Form.Piece]). The pieces are made such that p has exactly half as many bits as N, p ≡ -1
-// modulo 4 and modulo every odd prime up to 31, and no prime up to B1 divides p. Before N is
-// public, t colluding parties that follow the protocol know nothing about p beyond this form and
-// their own pieces (t is the threshold).
+// party ([Form.Piece]). The pieces are chosen so that each factor has exactly half as many bits as
+// N, is -1 modulo Form.M0, and has no prime divisor up to Form.B1. Before N is public, t colluding
+// parties that follow the protocol know nothing about a factor beyond these properties and their
+// own pieces (t is the threshold).
 //
 // The parties multiply p and q with Shamir sharings over the field [Form.Field] and learn
 // N = p·q. That multiplication is not part of this package. Then N is public, and everyone checks
@@ -39,14 +39,15 @@ const (
 	minParties = 3
 	maxParties = 31
 
-	// For keys of at least secureBits bits, M·M0 is at least secureMargin bits shorter than the
-	// fourth root of N. Smaller keys are for tests only; their factors have testMargin bits of
-	// randomness beyond the residue modulo M·M0.
+	// These constants limit the size of Form.M·Form.M0; see Form.B1 for the reason. For keys of at
+	// least secureBits bits, this product is at least secureMargin bits shorter than the fourth
+	// root of N. Smaller keys are for tests only; for them, it is at least testMargin bits shorter
+	// than p and q.
 	secureBits   = 1024
 	secureMargin = 80
 	testMargin   = 96
 
-	// maxFixedPrime is the largest prime factor of M0 for keys of at least secureBits bits.
+	// maxFixedPrime is the largest prime factor of Form.M0 for keys of at least secureBits bits.
 	maxFixedPrime = 31
 )
 
@@ -54,8 +55,9 @@ const (
 // [Form]. It indicates that some party's pieces or shares were wrong.
 var ErrForm = errors.New("not the product of two factors of this form")
 
-// Form describes the candidates for one key size and number of parties. All fields are public and
-// must not be modified. A Form is safe for concurrent use.
+// Form describes the size and residues that candidate factors p and q must have, for one key size
+// and number of parties. It holds no secrets. Its fields must not be modified, and it is safe for
+// concurrent use.
 //
 // A factor lies in [isqrt(2^(Bits-1))+1, 2^(Bits/2)), so that the product of two has exactly
 // Bits bits.
@@ -70,17 +72,18 @@ type Form struct {
 	// M is the product of the primes up to B1 that do not divide M0. None of them divides p or q,
 	// because the distributed sieve makes each factor a unit modulo M.
 	M *big.Int
-	// B1 is the largest prime factor of M, chosen as large as M·M0 < 2^(Bits/4-80) allows. A party
-	// that cheats in the sieve can learn p modulo M·M0, and could factor N if that residue had
-	// Bits/4 bits (Coppersmith, "Small solutions to polynomial equations, and low exponent RSA
-	// vulnerabilities", Journal of Cryptology 10, 1997). For keys below 1024 bits the limit is
-	// 2^(Bits/2-96), which does not prevent this attack.
+	// B1 is the largest prime factor of M. It is as large as possible subject to M·M0 <
+	// 2^(Bits/4-80). The limit is needed because a party that cheats in the sieve can learn p
+	// modulo M·M0, and could factor N if that residue had Bits/4 bits (Coppersmith, "Small
+	// solutions to polynomial equations, and low exponent RSA vulnerabilities", Journal of
+	// Cryptology 10, 1997). For keys below 1024 bits the limit is 2^(Bits/2-96), which does not
+	// prevent this attack.
 	B1 int
 
-	// Step is M·M0. Pieces with the same residue differ by multiples of Step.
+	// Step is M·M0. Adding a multiple of Step to a number preserves its residues modulo M and M0.
 	Step *big.Int
-	// Field is the first prime above 2^(Bits+1). N is computed in the field of this order, which is
-	// large enough for pieces and products.
+	// Field is the first prime above 2^(Bits+1). The parties compute N = p·q modulo Field, which is
+	// large enough that the product does not wrap around.
 	Field *big.Int
 
 	// Expected is the average number of candidates (p, q) needed to find one in which both p and q
@@ -88,7 +91,7 @@ type Form struct {
 	Expected int
 
 	sieve   *modular.Divisors // the prime factors of M
-	choices *big.Int          // number of multiples of Step that a piece is chosen from
+	choices *big.Int          // Piece adds k·Step to its result, for a random k in [0, choices)
 	start   *big.Int          // first multiple of Step above the smallest allowed factor
 	inverse *big.Int          // M^-1 mod M0
 }
@@ -116,7 +119,8 @@ func NewForm(bits, n int) (*Form, error) {
 	return f, nil
 }
 
-// choosePrimes sets M0, M and B1. It reports whether at least one prime fits into M.
+// choosePrimes sets M0, M, B1, sieve and Expected. It returns false if the key is so small that the
+// limit on M·M0 leaves no prime for M.
 func (f *Form) choosePrimes() bool {
 	fixed, length := maxFixedPrime, f.Bits/4-secureMargin
 	if f.Bits < secureBits {
@@ -125,7 +129,8 @@ func (f *Form) choosePrimes() bool {
 	limit := new(big.Int).Lsh(big.NewInt(1), uint(length))
 	product := big.NewInt(4)
 	var sieved []int
-	// The product of the primes up to Bits is about e^Bits, so the loop always ends at the limit.
+	// The product of the primes up to Bits is about e^Bits, far above limit, so the loop breaks
+	// before it runs out of primes.
 	for _, prime := range primes(2, f.Bits) {
 		factor := big.NewInt(int64(prime))
 		product.Mul(product, factor)
@@ -158,9 +163,9 @@ func (f *Form) setExpected(excluded []int) {
 	f.Expected = int(inverse.Int64())
 }
 
-// chooseRanges sets the ranges of the pieces. Let lo be the smallest factor and
-// W = (2^(Bits/2) - lo)/Parties. The first piece lies in (lo, lo+W) and every other piece is below
-// W, so their sum lies in (lo, 2^(Bits/2)).
+// chooseRanges sets f.choices and f.start, which bound the results of Piece. Let lo be the smallest
+// allowed factor and W = (2^(Bits/2) - lo)/Parties. Party 1's piece lies in (lo, lo+W) and every
+// other piece is below W, so their sum lies in (lo, 2^(Bits/2)).
 func (f *Form) chooseRanges() {
 	one := big.NewInt(1)
 	lo := f.minFactor()
@@ -168,9 +173,9 @@ func (f *Form) chooseRanges() {
 	width.Sub(width, lo)
 	width.Quo(width, big.NewInt(int64(f.Parties)))
 
-	// A piece is a residue below Step plus a multiple of Step, at most
-	// (choices-1)·Step <= W - 2·Step. So it is below W - Step. For the first party, rounding lo up
-	// to a multiple of Step uses up the remaining Step.
+	// Piece adds at most (choices-1)·Step <= width - 2·Step to a residue below Step, so the sum is
+	// below width - Step. The spare Step is for party 1, whose offset f.start exceeds lo by up to
+	// Step.
 	f.choices = new(big.Int).Quo(width, f.Step)
 	f.choices.Sub(f.choices, one)
 
@@ -187,8 +192,9 @@ func (f *Form) minFactor() *big.Int {
 	return lo.Add(lo, big.NewInt(1))
 }
 
-// Units returns count uniform units of Z_M, the same ones that successive calls of sample.Unit
-// would return. It reads more from r than it needs, so r must not be used for anything else.
+// Units returns count uniformly random residues that are coprime to M, the same ones that
+// successive calls of sample.Unit would return. It reads more from r than it needs, so r must not
+// be used for anything else.
 func (f *Form) Units(r io.Reader, count int) []*big.Int {
 	units := make([]*big.Int, 0, count)
 	for len(units) < count {
@@ -213,10 +219,11 @@ func (f *Form) Units(r io.Reader, count int) []*big.Int {
 // FieldWidth returns the length of a field element in bytes.
 func (f *Form) FieldWidth() int { return (f.Field.BitLen() + 7) / 8 }
 
-// Piece returns party i's piece of a factor, given b, the party's additive share of the factor's
-// residue modulo M. The piece is congruent to b modulo M. Modulo M0, it is -1 for party 1 and 0 for
-// the others. It includes a uniformly random multiple of Step, drawn from r with sample.Below, and
-// is never negative. Piece panics unless 0 <= b < M and 1 <= i <= Parties.
+// Piece returns party i's piece of a candidate factor; the factor is the sum of all parties'
+// pieces. b is the party's additive share of the factor's residue modulo M. The piece is congruent
+// to b modulo M. Modulo M0, it is -1 for party 1 and 0 for the others. It includes a uniformly
+// random multiple of Step, drawn from r with sample.Below, and is never negative. Piece panics
+// unless 0 <= b < M and 1 <= i <= Parties.
 func (f *Form) Piece(i int, b *big.Int, r io.Reader) *big.Int {
 	if i < 1 || i > f.Parties {
 		panic(fmt.Sprintf("biprime: there is no party %d among %d", i, f.Parties))
@@ -224,8 +231,8 @@ func (f *Form) Piece(i int, b *big.Int, r io.Reader) *big.Int {
 	if b.Sign() < 0 || b.Cmp(f.M) >= 0 {
 		panic("biprime: the share of the residue is not reduced modulo M")
 	}
-	// By the Chinese remainder theorem the residue is b + M·((want - b)·M^-1 mod M0), which is
-	// below Step. Here want is the residue modulo M0: -1 or 0.
+	// Use the Chinese remainder theorem to find the number below Step that is b modulo M and c
+	// modulo M0, where c is -1 for party 1 and 0 otherwise. It is b + M·((c - b)·M^-1 mod M0).
 	piece := new(big.Int).Neg(b)
 	if i == 1 {
 		piece.Sub(piece, big.NewInt(1))

@@ -49,9 +49,9 @@ func fieldOffset(bits int) (offset int64, known bool) {
 	return 0, false
 }
 
-// primeAfter returns the first prime above the even number base. ProbablyPrime(20) accepts a
-// composite with a probability of at most 4^-20 unless an adversary chose the number, and the only
-// bases here are powers of two.
+// primeAfter returns the first prime above base, which must be even. ProbablyPrime(20) accepts a
+// composite with a probability of at most 4^-20 unless an adversary chose the number. That is not a
+// concern here, because base is always a power of two.
 func primeAfter(base *big.Int) *big.Int {
 	candidate, two := new(big.Int).Add(base, big.NewInt(1)), big.NewInt(2)
 	for !candidate.ProbablyPrime(20) {

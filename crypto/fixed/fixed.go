@@ -2,12 +2,12 @@
 // scores in [0, 1], and the integers that the protocol computes with under encryption
 // (party/PROTOCOL.md, section 3.6).
 //
-// [Score] converts a score x to the integer round(x·2^f), where f is the number of score bits. Each
-// iteration multiplies scores by integer weights of w weight bits ([Weights]). The weights of an
-// account with income sum to exactly 2^w, so its new score is an exact weighted mean of old scores.
-// After j iterations a score is an integer with the scale 2^(f + w·j), and it never exceeds that
-// scale. Rounding happens only when scores and δ are converted ([Score], [Delta]) and when weights
-// are rounded to w bits. Nothing is rounded between the first iteration and the last.
+// [Score] converts a score x to the integer round(x·2^f), where f is the number of score bits. In
+// the flow method, each iteration multiplies scores by integer weights with w fractional bits
+// ([Weights]). The weights of an account with income sum to exactly 2^w, so its new score is an
+// exact weighted mean of old scores. After j iterations, the integer 2^(f + w·j), called the scale,
+// represents a score of 1, and no score exceeds it. The initial scores, the damping factor δ
+// ([Delta]) and the weights are rounded, but the iterations themselves are exact.
 //
 // [Packing] describes how several final scores are packed into one plaintext: how wide a slot is,
 // how many slots fit below a modulus, and how to unpack them. Unpacking rejects values that no
@@ -37,9 +37,9 @@ import (
 // fit into a uint64.
 const MaxWeightBits = 62
 
-// ParseDecimal parses a decimal number such as "0.25", "-1" or "2.5e-3". It accepts only plain
-// notation with '.' as the decimal point: no surrounding spaces, underscores, hexadecimal digits,
-// infinities or NaN. It returns the nearest float64, and zero for negative zero.
+// ParseDecimal parses a decimal number such as "0.25", "-1" or "2.5e-3". The decimal point must be
+// '.'. Surrounding spaces, underscores, hexadecimal notation, infinities and NaN are rejected. It
+// returns the nearest float64, and converts negative zero to zero.
 func ParseDecimal(s string) (float64, error) {
 	if s == "" {
 		return 0, errors.New("number is missing: expected a decimal such as 0.25")
@@ -59,8 +59,8 @@ func ParseDecimal(s string) (float64, error) {
 	return x, nil
 }
 
-// Score returns round(x·2^bits), with halves rounded away from zero. This is the integer for a
-// score x at the start of the computation. It panics unless 0 <= x <= 1 and bits >= 0.
+// Score converts an initial risk score x to fixed point. It returns round(x·2^bits), with halves
+// rounded away from zero. It panics unless 0 <= x <= 1 and bits >= 0.
 func Score(x float64, bits int) *big.Int {
 	if !(x >= 0 && x <= 1) {
 		panic("fixed: score " + strconv.FormatFloat(x, 'g', -1, 64) + " outside [0, 1]")
@@ -76,9 +76,9 @@ func Float(v *big.Int, scaleBits int) float64 {
 	return x
 }
 
-// Delta returns round(x·2^bits), the damping δ in the unit that [Weights] expects. If rounding
-// gives 2^bits, it returns 2^bits - 1, so that an account always keeps some of its own score. It
-// panics unless 0 <= x < 1 and 1 <= bits <= [MaxWeightBits].
+// Delta converts the damping factor x to the fixed-point form that [Weights] expects,
+// round(x·2^bits). The result is capped at 2^bits - 1, so that an account always keeps some of its
+// own score. Delta panics unless 0 <= x < 1 and 1 <= bits <= [MaxWeightBits].
 func Delta(x float64, bits int) uint64 {
 	checkWeightBits(bits)
 	if !(x >= 0 && x < 1) {

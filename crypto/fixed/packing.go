@@ -11,12 +11,12 @@ const (
 	maxSteps     = 1 << 20
 )
 
-// Packing describes how final scores are packed into a plaintext. After Steps = iterations·periods
-// steps a score is an integer in [0, 2^scale], where scale = ScoreBits + WeightBits·Steps. Each
-// score occupies a slot that is 16 guard bits wider than scale. Slot i starts at bit i·slot,
-// counted from the least significant bit.
+// Packing describes how final scores are packed into a plaintext. Steps is the number of iterations
+// times the number of periods. A final score is an integer in [0, 2^s], where s = ScoreBits +
+// WeightBits·Steps. Each score occupies a slot of s bits plus 16 guard bits. Slot 0 holds the least
+// significant bits of the plaintext.
 //
-// To get the scale after fewer steps, use the same Packing with a smaller value of Steps.
+// To describe scores after fewer steps, use the same Packing with a smaller value of Steps.
 type Packing struct{ ScoreBits, WeightBits, Steps int }
 
 // Validate returns an error for the first parameter that is out of range: 1 to 64 score bits, 1 to
@@ -33,8 +33,8 @@ func (l Packing) Validate() error {
 	return nil
 }
 
-// ScaleBits returns ScoreBits + WeightBits·Steps, the binary logarithm of the scale. The integer
-// 2^ScaleBits represents a score of 1.
+// ScaleBits returns the number of fractional bits in a final score, ScoreBits + WeightBits·Steps.
+// The integer 2^ScaleBits represents a score of 1.
 func (l Packing) ScaleBits() int { return l.ScoreBits + l.WeightBits*l.Steps }
 
 // SlotBits returns the width of a slot: ScaleBits plus 16 guard bits.
@@ -67,10 +67,10 @@ func (l Packing) PerCiphertext(modulusBits int) (int, error) {
 }
 
 // SlotError is returned for a plaintext that no correct computation can produce. Either the slot at
-// Index holds a value above the scale, or Index equals Count and there are nonzero bits beyond the
-// last slot.
+// Index holds a value that is too large, or Index equals Count and there are nonzero bits beyond
+// the last slot.
 type SlotError struct {
-	Index int // index of the slot, counted from the least significant bit
+	Index int // index of the slot; slot 0 is the least significant
 	Count int // number of slots requested
 }
 
@@ -82,9 +82,10 @@ func (e *SlotError) Error() string {
 	return fmt.Sprintf("invalid decryption: packed score %d of %d is out of range", e.Index+1, e.Count)
 }
 
-// Unpack returns the first count slots of m, each as a new integer in [0, 2^ScaleBits]. Use [Float]
-// to convert them to scores. It returns a [*SlotError] if a slot exceeds the scale or if there are
-// nonzero bits beyond the last slot. It panics if m or count is negative.
+// Unpack returns the first count slots of the plaintext m, each as a new integer in [0,
+// 2^ScaleBits]. Use [Float] to convert them to scores. Unpack returns a [*SlotError] if a slot is
+// outside this range or if there are nonzero bits beyond the last slot. It panics if m or count is
+// negative.
 func (l Packing) Unpack(m *big.Int, count int) ([]*big.Int, error) { return l.UnpackUpTo(m, count, 1) }
 
 // UnpackUpTo is like [Packing.Unpack] but accepts slot values up to limit·2^ScaleBits, which may

@@ -7,8 +7,8 @@ import (
 )
 
 // The neighbourhood method weights an edge by the square root of its amount, and scales scores by
-// the square root of an account's degree, the sum of these weights. Both are integer square roots,
-// so that a replay gives the same bytes on every processor.
+// the square root of an account's degree (the sum of its edge weights). Both roots are computed in
+// fixed point, so that replaying a session gives identical results on every processor.
 const (
 	weightFraction = 32 // fractional bits in the result of Amount.Sqrt
 	rootFraction   = 64 // fractional bits in a Root
@@ -24,9 +24,9 @@ func (a Amount) Sqrt() Amount {
 	return amountOf(x.Sqrt(x.Lsh(x, 2*weightFraction)))
 }
 
-// sqrtShifted returns ⌊√(n·2^64)⌋ for 0 < n < 2^60, using Newton's method. The first step never
-// undershoots the result, whatever the initial estimate, so floating-point rounding affects only
-// the number of steps.
+// sqrtShifted returns ⌊√(n·2^64)⌋ for 0 < n < 2^60, using Newton's method from a floating-point
+// estimate. After the first step, x is at least the result, and later steps decrease it to exactly
+// the result. Rounding errors in the estimate therefore affect only the number of steps.
 func sqrtShifted(n uint64) uint64 {
 	step := func(x uint64) uint64 {
 		quotient, _ := bits.Div64(n, 0, x)
@@ -49,8 +49,8 @@ func RootOf(degree Amount) Root {
 	return Root{x.Sqrt(x.Lsh(x, 2*rootFraction-weightFraction))}
 }
 
-// Divide returns x/r, rounded towards zero, or 0 if r is 0. Its absolute value is at most that of
-// x.
+// Divide returns x/r, rounded towards zero, or 0 if r is 0. The result never exceeds x in absolute
+// value.
 func (r Root) Divide(x *big.Int) *big.Int {
 	if r.scaled.Sign() == 0 {
 		return new(big.Int)

@@ -8,18 +8,18 @@ import (
 	"strings"
 )
 
-// Schedule is the damping δ for every iteration of a period, as written by a user: a constant, a
-// list with one value for each iteration, or {a,b} for a/(i+1)^b in iteration i = 0, 1, 2, ... The
-// schedule restarts with every period. The zero value is not a valid schedule; Resolve returns an
-// error for it.
+// Schedule specifies the damping factor δ for each iteration of a period. Users write it as a
+// constant, as a list with one value per iteration, or as the formula {a,b}, which means δ =
+// a/(i+1)^b in iteration i = 0, 1, 2, ... The schedule restarts with every period. The zero value
+// is not a valid schedule; Resolve returns an error for it.
 type Schedule struct {
 	values []float64 // one constant, one value per iteration, or the a and b of a/(i+1)^b
 	decay  bool
 }
 
-// ParseSchedule parses schedules such as "0.5", "0.5,0.4,0.3" or "{0.5,1}". Spaces around a number
-// are ignored. The values of a constant or list must be in [0, 1). Those of a formula are checked
-// by [Schedule.Resolve].
+// ParseSchedule parses a constant such as "0.5", a list such as "0.5,0.4,0.3", or a formula such as
+// "{0.5,1}". Spaces around a number are ignored. The values of a constant or list must be in [0,
+// 1). A formula's values are checked later, by [Schedule.Resolve].
 func ParseSchedule(s string) (Schedule, error) {
 	inner, decay := strings.TrimSpace(s), false
 	if rest, ok := strings.CutPrefix(inner, "{"); ok {

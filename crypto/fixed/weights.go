@@ -20,8 +20,8 @@ import (
 // (party/PROTOCOL.md, section 3.6).
 //
 // The unit of delta is 2^-bits (see [Delta]). Weights panics unless 1 <= bits <= [MaxWeightBits]
-// and delta < 2^bits, and if there are amounts but all of them are zero. It takes O(n log n) time,
-// and all intermediate values are exact.
+// and delta < 2^bits. It also panics if amounts is not empty but sums to zero. It takes O(n log n)
+// time for n amounts, and all intermediate values are exact.
 func Weights(delta uint64, amounts []Amount, bits int) []uint64 {
 	checkWeightBits(bits)
 	if delta >= uint64(1)<<bits {

@@ -11,7 +11,7 @@ type Circuit struct {
 
 	// Results for the bits already processed, indexed by bit.
 	masks []Vector
-	rungs [][4]Vector // flag shares for each Rung.Quarter; see [Circuit.Flags]
+	rungs [][4]Vector // shares of the comparison results, one per Rung.Quarter; see [Circuit.Flags]
 }
 
 // NewCircuit returns a circuit that adds two or more shared terms. terms[b][i] is the party's share
@@ -21,8 +21,9 @@ func NewCircuit(terms [][]Vector) Circuit {
 	return Circuit{terms: terms, carries: slices.Repeat([]Vector{none}, len(terms[0])-1)}
 }
 
-// needsQuarters reports whether the round for bit also computes the flags for quarters 1 to 3. This
-// starts one bit below the lowest rungs, because they reuse a product from that round.
+// needsQuarters reports whether the round for the given bit computes three extra products, which
+// compare the sum with 1.25, 1.5 and 1.75 times 2^bit. Bits with four rungs need them. So does the
+// bit just below lowestBit, because each round reuses one of the previous round's products.
 func needsQuarters(bit int) bool { return hasFourRungs(bit) || hasFourRungs(bit+1) }
 
 // Products returns the number of vector multiplications in the round for the given bit.
@@ -76,10 +77,11 @@ func (c Circuit) Next(products Vector) Circuit {
 	return next
 }
 
-// Flags returns, for each number, a share of the AND of the bits that are set in r's threshold. For
-// a number below all higher rungs, this flag is 1 exactly if the number is at least the threshold.
+// Flags returns the party's shares of one flag per number, which compares the number with r's
+// threshold. The flag is 1 if every bit set in the threshold is also set in the number. For a
+// number that is below all higher rungs, this is equivalent to being at least the threshold.
 func (c Circuit) Flags(r Rung) Vector { return c.rungs[r.Bit][r.Quarter] }
 
-// Mask returns shares of the given bit of the mask. Opening the mask reveals the sum to any party
-// that knows the last term.
+// Mask returns the party's shares of the given bit of the mask, the sum of all terms but the last.
+// Opening the mask reveals the full sum to any party that knows the last term.
 func (c Circuit) Mask(bit int) Vector { return c.masks[bit] }

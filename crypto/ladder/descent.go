@@ -9,11 +9,12 @@ import (
 const Fraction = 26
 
 const (
-	// lowestBit is the leading bit of the lowest rung. The sum of the terms can exceed the true
-	// value by up to 15, and this error must not turn a value of 0 into an alert.
+	// lowestBit sets the lowest threshold of the ladder, 2^lowestBit. A secret-shared number can
+	// exceed its true value by up to 15, so the threshold must be higher than that, or a true value
+	// of 0 could become an alert.
 	lowestBit = 6
-	// tieBreakBits is how far below a rung's leading bit numbers are compared when more candidates
-	// reach the rung than the budget allows.
+	// tieBreakBits limits the precision of tie-breaking. If more candidates reach a rung than can
+	// be chosen, they are compared on at most this many bits below the rung's leading bit.
 	tieBreakBits = 12
 )
 
@@ -38,29 +39,31 @@ func (r Rung) below() Rung {
 	return Rung{r.Bit - 1, 0}
 }
 
-// Descent finds the positions of the largest numbers, up to a budget. Each step opens one flag per
-// candidate, which tells whether its number is at least [Descent.Threshold].
+// Descent finds the positions of the largest numbers in a secret list. The budget is the maximum
+// number of positions to choose. Each step reveals one flag per candidate position, which tells
+// whether its number is at least [Descent.Threshold].
 //
-// The descent moves down the ladder, choosing all flagged candidates as long as they fit in the
-// budget. The first step at which they do not fit is called crowded: the unflagged candidates are
-// dropped, and the rest are compared by their lower bits. Remaining ties are broken by position.
-// Methods do not modify the receiver.
+// The descent moves down the ladder of thresholds, choosing all flagged candidates as long as they
+// fit in the budget. The first step at which they do not fit is called crowded: the unflagged
+// candidates are dropped, and the rest are compared by their lower bits. Remaining ties are broken
+// by position. Methods do not modify the receiver.
 type Descent struct {
 	Chosen     []uint32 // positions chosen so far, highest threshold first; limited by the budget
 	Candidates []uint32 // undecided positions in ascending order; empty once the descent is done
-	Crowded    int      // number of candidates flagged at the crowded step, or 0 if none has occurred
+	Crowded    int      // number of candidates that reached the first threshold to overrun the budget, or 0
 	Tied       int      // number of candidates rejected by the final tie-break on position
 
 	budget int
-	rung   Rung   // rung whose flags are opened next; after a crowded step, Quarter is 0
-	floor  uint64 // inclusive lower bound on the candidates' numbers; 0 until a step is crowded
-	last   int    // lowest bit that may be opened
+	rung   Rung   // rung for the next comparison; selects a single bit (Quarter 0) once Crowded > 0
+	floor  uint64 // inclusive lower bound on the candidates' numbers; 0 until Crowded > 0
+	last   int    // lowest value of rung.Bit at which candidates are still compared
 
 	ceiling uint64  // exclusive upper bound on the candidates' numbers
 	ranges  []Range // ranges[i] bounds the number at position Chosen[i]
 }
 
-// NewDescent returns a descent that starts at the top rung for numbers below 2^bits.
+// NewDescent returns a Descent that chooses up to budget entries from a list of numbers below
+// 2^bits. The positions argument is the length of the list.
 func NewDescent(positions, budget, bits int) Descent {
 	d := Descent{budget: budget, rung: Rung{Bit: bits - 1}, last: lowestBit, ceiling: math.MaxUint64}
 	if budget > 0 {
@@ -81,7 +84,8 @@ func (d Descent) Rung() Rung { return d.rung }
 // Threshold returns the value that candidates are compared with in the next step.
 func (d Descent) Threshold() uint64 { return d.floor | d.rung.value() }
 
-// Next returns the state after one step. flag(i) is the flag of Candidates[i].
+// Next returns the state after one step. flag(i) reports whether the number at position
+// Candidates[i] is at least [Descent.Threshold].
 func (d Descent) Next(flag func(i int) bool) Descent {
 	var above, below []uint32
 	for i, position := range d.Candidates {
@@ -134,16 +138,18 @@ func (d Descent) choose(positions []uint32, low uint64) Descent {
 	return d
 }
 
-// Fits reports whether number is consistent with the flags opened for Chosen[i].
+// Fits reports whether number lies in the range that the comparisons revealed for position
+// Chosen[i].
 func (d Descent) Fits(i int, number uint64) bool {
 	return d.ranges[i].Low <= number && number < d.ranges[i].High
 }
 
-// Range is the interval [Low, High) in which a number must lie, given its opened flags.
+// Range is the interval [Low, High) in which a number must lie, given the revealed comparison
+// results.
 type Range struct{ Low, High uint64 }
 
-// Select runs a descent on plaintext numbers. It returns the chosen positions and, for each number,
-// the range that its flags reveal.
+// Select runs a [Descent] on plaintext numbers. It returns the chosen positions and, for each
+// number, the range that the comparisons reveal.
 func Select(numbers []uint64, budget, bits int) ([]uint32, []Range) {
 	known := slices.Repeat([]Range{{High: math.MaxUint64}}, len(numbers))
 	d := NewDescent(len(numbers), budget, bits)

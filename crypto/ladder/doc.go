@@ -1,6 +1,6 @@
 // Package ladder uses multi-party computation to find the largest numbers in a secret list without
-// opening the others. It implements the arithmetic of party/PROTOCOL.md, section 4, and does no
-// communication. Only package propagate and the commands need it.
+// revealing the others. It implements the arithmetic of party/PROTOCOL.md, section 4, and does no
+// communication.
 //
 // Each number is identified by its position in the list, and is the sum of several terms known to
 // different parties.

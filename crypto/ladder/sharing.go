@@ -36,8 +36,8 @@ func (s Sharing) Embed(list []byte) Vector {
 	return v
 }
 
-// seeded reports whether party receives a seed instead of a full share. This applies to dealer and
-// the next t-1 parties, in cyclic order.
+// seeded reports whether dealer sends party a seed instead of a full share. Seeds go to the dealer
+// itself and to the next Threshold-1 parties, in cyclic order.
 func (s Sharing) seeded(dealer, party int) bool {
 	return (party-dealer+s.Parties)%s.Parties < s.Threshold
 }
@@ -51,9 +51,10 @@ func (s Sharing) Dealt(dealer, party, size int) int {
 	return s.Planes() * size
 }
 
-// Deal splits secret into shares and yields each party's index and message, including the dealer's
-// own. Of the messages, t are seeds that expand to uniform shares; these shares and the secret
-// determine the polynomial.
+// Deal splits secret into shares and yields each party's index with the message for that party,
+// including the dealer itself. The first Threshold messages are seeds that expand to pseudorandom
+// shares. These shares and the secret determine the polynomial, from which the other shares are
+// computed.
 func (s Sharing) Deal(dealer int, secret Vector, random io.Reader) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
 		points, values := []int{0}, []Vector{secret}
@@ -143,7 +144,7 @@ func (s Sharing) interpolate(x int, points []int, values []Vector) Vector {
 func read(stream io.Reader, size int) []byte {
 	data := make([]byte, size)
 	if _, err := io.ReadFull(stream, data); err != nil {
-		panic("ladder: " + err.Error()) // unreachable with a key stream, which never ends
+		panic("ladder: " + err.Error()) // unreachable: callers pass endless pseudorandom streams
 	}
 	return data
 }

@@ -12,11 +12,11 @@ import (
 const (
 	heavy      = 1  // each element costs about one exponentiation
 	cheap      = 16 // each element costs about one multiplication or less
-	cheapPacks = 4  // each element is a pack that costs about one multiplication or less
+	cheapPacks = 4  // each element is a group of residues (a pack) costing about one multiplication or less
 )
 
-// chunksPerWorker is a trade-off: more chunks balance uneven work better, but each adds scheduling
-// overhead.
+// chunksPerWorker is the number of chunks per goroutine that spread aims for. More chunks balance
+// uneven work better, but each adds scheduling overhead.
 const chunksPerWorker = 8
 
 // spread splits [0, n) into chunks and calls work once on each of up to GOMAXPROCS goroutines,
@@ -60,15 +60,15 @@ func (c *context) each(n, grain, packs int, work func(w *worker, i int)) {
 	})
 }
 
-// eachPack is like each, but passes work a range of up to one pack of elements. grain is measured
-// in packs.
+// eachPack is like each, but calls work once per pack, a group of residues that the backend
+// processes at once. [from, to) is the pack's range within [0, n). grain is measured in packs.
 func (c *context) eachPack(n, grain, packs int, work func(w *worker, from, to int)) {
 	lanes := c.e.lanes
 	c.each(ceilDiv(n, lanes), grain, packs, func(w *worker, p int) { work(w, p*lanes, min(n, (p+1)*lanes)) })
 }
 
-// fill computes a new vector of n residues in parallel, one pack at a time. work must write to out
-// the residues starting at index at.
+// fill computes a new vector of n residues in parallel, calling work once per pack. work must store
+// the pack's residues in out; its at argument is the index of the first of them in the vector.
 func (r *Ring) fill(n, grain, packs int, work func(w *worker, out []uint64, at int)) *Vector {
 	v := r.empty(n)
 	r.context.eachPack(n, grain, packs, func(w *worker, from, to int) { work(w, v.residues(from, to), from) })

@@ -29,7 +29,7 @@ const (
 	Auditor  = "auditor"
 )
 
-// Site is a consortium and its servers.
+// Site is a test consortium: its configuration, its users' keys and its NATS servers.
 type Site struct {
 	Config  serverconf.Config
 	CA      []byte                   // CA certificate in PEM format; nil without TLS
@@ -65,7 +65,7 @@ func New(t testing.TB, servers int, tls bool, members ...string) *Site {
 	must(t, err)
 	for i := range servers {
 		n := serverconf.Server{Host: host, StoreDir: s.path("store-" + strconv.Itoa(i))}
-		n.MaxStore = 100e9 // nominal limit, so that quotas are accepted whatever the disk size
+		n.MaxStore = 100e9 // fixed limit, so that the server accepts the streams' quotas even on a small disk
 		if servers > 1 {
 			n.Port, n.RoutePort = port+2*i, port+2*i+1
 		}
@@ -149,7 +149,8 @@ func (s *Site) Log() jet.LogConfig {
 	return log
 }
 
-// Settle waits until all heads written so far have reached the common stream.
+// Settle waits until all heads written so far have been copied from the members' own streams to the
+// common stream that all members read.
 func (s *Site) Settle(t testing.TB) {
 	t.Helper()
 	nc := s.dial(t, Operator)
