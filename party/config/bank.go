@@ -32,8 +32,8 @@ const ScoresAdvice = "list the kinds of cash deposits under cash.in in the mappi
 // maxBankFile is the maximum size of a data file in bytes, enough for about 800 million payments.
 const maxBankFile = 1 << 36
 
-// ReadBank returns the data files in dir. They are read lazily, and reads fail if a file has
-// changed in the meantime.
+// ReadBank returns readers for the accounts, transactions and optional margin files in dir. The
+// files are read on demand, and a read fails if its file has changed since ReadBank was called.
 func ReadBank(dir string) (f ledger.Files, err error) {
 	if f.Accounts, err = readBankFile(filepath.Join(dir, AccountsFile)); err != nil {
 		return f, err

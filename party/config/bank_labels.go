@@ -21,7 +21,7 @@ const LabelFormatFile = "labels.yaml"
 
 const (
 	maxLabelsFile = 256 << 20 // bytes
-	maxLabelWords = 200       // maximum number of words for each outcome in labels.yaml
+	maxLabelWords = 200       // limit on the label values that labels.yaml lists per outcome
 )
 
 // LabelSource describes where a bank's labels are and how to read them.
@@ -30,14 +30,15 @@ type LabelSource struct {
 	TrainOn []string `json:"train_on"` // additional label values that mean "reported"
 	Monthly bool     `json:"-"`        // whether Path is a single file shared by all months
 
-	EveryLine bool   `json:"-"` // see [ledger.JournalFormat]
-	Program   string `json:"-"` // the riskprop binary, which reads xlsx and Parquet; optional
+	EveryLine bool   `json:"-"` // keep negative labels such as 0; see [ledger.JournalFormat]
+	Program   string `json:"-"` // optional path of the riskprop binary that converts xlsx and Parquet
 }
 
-// LabelsOf locates the labels for the data folder dir. If its monthly.json names a file, that file
-// is required. Otherwise the source is an optional labels.csv, .xlsx or .parquet in dir.
+// LabelsOf locates the labels for the data folder dir. If monthly.json in dir names a labels file,
+// [LabelSource.Load] requires that file to exist. Otherwise the labels are in an optional
+// labels.csv, .xlsx or .parquet in dir.
 func LabelsOf(dir string) LabelSource {
-	record, err := store.PeekRecord(dir) // "riskprop monthly" writes this record and reports any corruption
+	record, err := store.PeekRecord(dir) // reads monthly.json; "riskprop monthly" reports it if corrupt
 	s := LabelSource{Path: record.LabelsFile, TrainOn: record.TrainOn, Monthly: true}
 	if s.Path == "" {
 		s.Path, _ = os.Readlink(filepath.Join(dir, LabelsFile)) // release 0.3.0 stored the path as a symlink
@@ -68,8 +69,9 @@ func labelFiles(dir string) (paths []string) {
 	return paths
 }
 
-// resolveLabelFile returns path, unless it names a missing labels.csv, .xlsx or .parquet and the
-// folder has one of the other formats. In that case it returns that file.
+// resolveLabelFile finds a labels file that was saved in another format. If path has one of the
+// labelNames but does not exist, it returns the first of those files that exists in the same
+// folder. In all other cases it returns path.
 func resolveLabelFile(path string) string {
 	present := labelFiles(filepath.Dir(path))
 	usual := slices.Contains(labelNames, filepath.Base(path))
@@ -92,7 +94,7 @@ func (s LabelSource) Ignored(dir string) (warnings []string) {
 }
 
 // Load reads and parses the labels. If some lines are invalid, it returns both the journal and an
-// error. The journal is nil if the file is unreadable or absent.
+// error. A missing file is an error if s.Monthly is set; otherwise Load returns nil, nil.
 func (s LabelSource) Load() (*ledger.Journal, error) {
 	if _, err := os.Lstat(s.Path); errors.Is(err, fs.ErrNotExist) { // Lstat, so that a dangling symlink fails below
 		if !s.Monthly {
@@ -125,8 +127,9 @@ func (s LabelSource) Read() (labels, format ledger.File, err error) {
 	return labels, format, err
 }
 
-// Parse parses the files returned by [LabelSource.Read]. It fails if the format file is invalid or
-// the child process for xlsx and Parquet fails. Invalid lines are recorded in the journal.
+// Parse parses the files returned by [LabelSource.Read]. It returns an error if the format file is
+// invalid, or if the child process that converts xlsx and Parquet files fails. Invalid lines in the
+// labels are recorded in the journal instead.
 func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) {
 	f := ledger.JournalFormat{Words: make(map[string]string), OutcomesOnly: s.Monthly, EveryLine: s.EveryLine}
 	for _, word := range s.TrainOn {

@@ -22,9 +22,9 @@ func isTable(data []byte) bool {
 	return bytes.HasPrefix(data, []byte("PK\x03\x04")) || bytes.HasPrefix(data, []byte("PAR1\x15"))
 }
 
-// readTable reads an xlsx or Parquet file by converting it to CSV in a child process, so that the
-// process holding the bank's identity parses neither format. docs/formats.md specifies the
-// interface.
+// readTable reads an xlsx or Parquet file by converting it to CSV in a child process. This keeps
+// those parsers from running in the process that holds the bank's secret keys. docs/formats.md
+// specifies the child's arguments and output.
 func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Journal, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
@@ -49,8 +49,8 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	}
 	j.Layout = ledger.JournalLayout{Export: true} // discard the layout of the intermediate CSV
 	j.Warnings = append(j.Warnings, reply.Warnings...)
-	// A problem may quote a cell, which must not be logged, so keep its location and cause
-	// separate.
+	// The child's messages may quote cell values, which must not be logged. Split each message into
+	// location and cause, so that the location can be logged alone.
 	for _, problem := range reply.Problems {
 		line, cause, _ := strings.Cut(strings.TrimPrefix(problem, path), ": ")
 		if line == "" { // no line number: the problem concerns the whole file

@@ -12,9 +12,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// FolderWarnings returns the warnings from [IgnoredFiles], plus one if the payments in dir add up
-// to less than "riskprop prepare" wrote. A shortfall is not an error, because users may edit the
-// file.
+// FolderWarnings returns the warnings from [IgnoredFiles]. It adds another if the transactions file
+// in dir has changed size and its payments add up to less than the total that "riskprop prepare"
+// recorded. This is not an error, because users may edit the file.
 func FolderWarnings(dir string) []string {
 	warnings := IgnoredFiles(dir)
 	path := filepath.Join(dir, TransactionsFile)
@@ -32,8 +32,8 @@ func FolderWarnings(dir string) []string {
 		path, 100*(1-money/written.Money), TotalsFile))
 }
 
-// writtenTotals describes the transactions file as "riskprop prepare" wrote it. Unknown fields are
-// 0.
+// writtenTotals holds the size and total payment amount of the transactions file as "riskprop
+// prepare" wrote it. A field is 0 if its value is unknown.
 type writtenTotals struct {
 	Bytes int64
 	Money float64

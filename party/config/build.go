@@ -8,7 +8,7 @@ import (
 // version is set by the linker when a release is built; see .ci/release.
 var version string
 
-// Build returns the version of riskprop, even when it is imported by another program.
+// Build returns the version of the riskprop module, whether it is the main module or a dependency.
 func Build() string {
 	var built string
 	if info, ok := debug.ReadBuildInfo(); ok {

@@ -16,16 +16,17 @@
 // unknown or duplicate keys, anchors, aliases, tags, directives or multi-line strings. A value's
 // type is determined by its key, not its syntax: in "session: 2026" the value is the string "2026".
 //
-// Files are limited to 64 KiB, except for export mappings (512 KiB) and invitations (4 MiB). Token
-// count and bracket depth are checked before the YAML parser runs, because its running time is
-// quadratic and its stack use linear in the depth.
+// Files are limited to 64 KiB, except for export mappings and bank code lists (512 KiB) and
+// invitations (4 MiB). Token count and bracket depth are checked before the YAML parser runs,
+// because the parser takes quadratic time and its stack grows with the nesting depth.
 //
 // Each error is a single line that gives the file, the line and column if known, the field and a
 // suggested fix.
 //
 // [Load] reads files without secrets. [ReadIdentity], [ReadKeyShare] and [Passphrase] read secret
-// files, and never quote their contents in errors. All inputs must be regular files or pipes.
-// Identity and passphrase files must be accessible only to their owner.
+// files, and never quote their contents in errors. All inputs must be regular files or pipes. On
+// Unix, identity and passphrase files must be accessible only to their owner, except that a
+// non-root process accepts a group-readable file owned by root.
 //
 // # Writing
 //
@@ -84,7 +85,8 @@ type Hex32 [32]byte
 // String returns h in hexadecimal.
 func (h Hex32) String() string { return hex.EncodeToString(h[:]) }
 
-// fileVersion is the file format version. Session files may also use version 2.
+// fileVersion is the format version of the configuration files. Session files may also use versions
+// 2 and 3.
 const fileVersion = 1
 
 // Load reads the regular file or pipe at path and parses it.

@@ -26,10 +26,11 @@ func (p *Party) ClientCertificate() (*tls.Certificate, error) {
 	return nil, nil
 }
 
-// readKeyPair reads a certificate chain and its private key. The setting names are used in error
-// messages.
+// readKeyPair reads a certificate chain and its private key. certSetting and keySetting name the
+// settings that supplied the paths, for use in error messages.
 func readKeyPair(certSetting, certPath, keySetting, keyPath string) (*tls.Certificate, error) {
-	// Do not quote certPath in this error: it may be PEM text containing a key.
+	// Omit certPath from this error, in case the user entered PEM text with a private key instead
+	// of a path.
 	if _, err := os.Stat(certPath); err != nil && !os.IsPermission(err) {
 		return nil, fmt.Errorf("%s: file not found: set it to the path of the client certificate", certSetting)
 	}

@@ -16,9 +16,11 @@ var (
 	seedPattern = regexp.MustCompile(`\bSU[A-Z2-7]{56}\b`)
 )
 
-// Login returns the callbacks for logging in to NATS servers in operator mode, given the nkey of
-// the party's identity. The callbacks reread their file on each call. jwt is nil if neither p.JWT
-// nor p.Creds is set. sign is nil unless the file contains a key to use instead of the identity's.
+// Login returns the callbacks for logging in to NATS servers that use JWT authentication (operator
+// mode). nkey is the public NATS key of the party's identity.
+//
+// The callbacks reread the file p.JWT or p.Creds on each call, and both are nil if neither is set.
+// sign is also nil unless that file contains a key to use instead of the identity's key.
 func (p *Party) Login(nkey string) (jwt func() (string, error), sign func(nonce []byte) ([]byte, error), err error) {
 	creds := p.Creds
 	if p.JWT != "" {
@@ -53,8 +55,8 @@ func (p *Party) Login(nkey string) (jwt func() (string, error), sign func(nonce 
 	return jwt, sign, err
 }
 
-// readCreds returns the user JWT and its key from a NATS .creds file, which must be private. The
-// caller wipes the key.
+// readCreds returns the user JWT and key from a NATS .creds file, which must not be accessible to
+// other users. The caller must wipe the key.
 func readCreds(path string) (string, nkeys.KeyPair, error) {
 	data, err := readFile(path, checkPrivate)
 	if err != nil {

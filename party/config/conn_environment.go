@@ -16,7 +16,7 @@ import (
 // natsSetting is a connection setting of the nats CLI. The zero value means unset.
 type natsSetting struct {
 	value     string
-	source    string // variable or context key, shown in messages because value may be secret
+	source    string // where the setting came from; messages show this, since value may be secret
 	inContext bool
 }
 
@@ -61,7 +61,8 @@ func readContext() (natsSettings, error) {
 	return parseContext(path, data)
 }
 
-// natsFolder returns the configuration folder of the nats CLI, which is the same on all systems.
+// natsFolder returns the configuration folder of the nats CLI, which follows the XDG convention on
+// every operating system.
 func natsFolder() string {
 	if parent := os.Getenv("XDG_CONFIG_HOME"); parent != "" {
 		return filepath.Join(parent, "nats")
@@ -101,9 +102,9 @@ func parseContext(path string, data []byte) (natsSettings, error) {
 	return s, nil
 }
 
-// addContext copies settings from context unless an environment variable overrides them.
-// Credentials in the environment replace all of the context's, except that NATS_USER can be
-// combined with the context's password.
+// addContext adds the settings of a nats context to s, which holds the settings from environment
+// variables and takes precedence. If s already has a login, the context's credentials are ignored,
+// except that its password can be combined with NATS_USER.
 func (s natsSettings) addContext(context natsSettings) {
 	hasLogin := s.loginKind() != nil
 	for key, setting := range context {
@@ -131,7 +132,8 @@ func expandHome(path string) string {
 	return path
 }
 
-// secretReference matches the CLI's ways of referring to a secret that is not in a file.
+// secretReference matches the prefixes with which the nats CLI refers to a secret that is not in a
+// file, such as env://.
 var secretReference = regexp.MustCompile(`^((env|op|nsc)://|data:.*base64,)`)
 
 // secret returns the setting's password, token, JWT or seed, resolving file:// and env://
@@ -155,7 +157,7 @@ type Environment struct {
 	CA             string // path of the CA certificate file
 	InboxPrefix    string
 	TLS            bool // whether a setting other than the URL scheme requires TLS
-	Selected       bool // "nats context select" has chosen a context, and NATS_CONTEXT supplies none
+	Selected       bool // whether "nats context select" chose a context and none was loaded via NATS_CONTEXT
 }
 
 // ReadEnvironment reads the nats CLI's environment variables and the context named by NATS_CONTEXT.

@@ -63,7 +63,7 @@ func canonicalHost(u *url.URL) string {
 // urlUser returns the credentials that the URL setting embeds for one of p.Servers, or nil.
 func (p *Party) urlUser(s natsSettings) *url.Userinfo {
 	if kind := s.loginKind(); s["url"].inContext && kind != nil && !s[kind[0]].inContext {
-		return nil // credentials in environment variables override the context's URL
+		return nil // credentials in environment variables override any in the context's URL
 	}
 	for _, address := range p.ownAddresses(s["url"]) {
 		if address.User != nil {
@@ -141,8 +141,8 @@ func literalLogin(source, user, secret string) ServerLogin {
 	return ServerLogin{Source: source, User: user, Secret: func() (string, error) { return secret, nil }}
 }
 
-// jwtLogin returns a login with a JWT. Without a seed, the JWT is a bearer token or was issued for
-// the party's identity.
+// jwtLogin returns a login that presents jwt and signs with seed. If seed is unset, the JWT must be
+// a bearer token or have been issued for the party's identity.
 func jwtLogin(jwt, seed natsSetting) (ServerLogin, error) {
 	login := ServerLogin{Source: jwt.source, JWT: jwt.secret}
 	if token, err := jwt.secret(); err != nil || jwtUser(token) == "" {
@@ -194,7 +194,7 @@ func (p *Party) IgnoredSettings() (warnings []string) {
 func (p *Party) whyIgnored(s natsSettings, key string) string {
 	var overridden bool
 	switch {
-	case key == "tls_first": // redundant: jet.Dial detects TLS-first servers
+	case key == "tls_first": // needs no warning: jet.Dial detects servers that expect the TLS handshake first
 	case key == "url":
 		overridden = len(p.ownAddresses(s[key])) == 0
 	case key == "ca" && p.CA == "":

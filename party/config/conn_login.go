@@ -13,17 +13,17 @@ import (
 	"github.com/nats-io/nkeys"
 )
 
-// ServerLogin holds server credentials that supplement or replace a party's identity. Its functions
-// reread their files on each call.
+// ServerLogin holds NATS credentials that are used with, or instead of, the nkey of a party's
+// identity. Callbacks that take a credential from a file reread the file on each call.
 type ServerLogin struct {
 	Source string // file or variables that supplied the credentials; empty if there are none
 
 	User   string
 	Secret func() (string, error) // returns the password, or a token if User is empty
 
-	NKey string                       // public nkey; if empty, the identity's is used
+	NKey string                       // public nkey; if empty, the party's own nkey is used
 	JWT  func() (string, error)       // returns the user JWT; see [Party.Login]
-	Sign func([]byte) ([]byte, error) // signs the server's nonce; if nil, the identity's key is used
+	Sign func([]byte) ([]byte, error) // signs the server's nonce; if nil, the party's own key signs
 }
 
 // login parses the optional login fields into p.
@@ -48,9 +48,9 @@ func (m *mapping) login(p *Party) {
 	}
 }
 
-// ServerLogin returns the configured credentials, given the nkey of the party's identity. If none
-// are configured, a party in a shared account falls back to the nats CLI's environment variables or
-// context. It is exported for riskprop's own commands.
+// ServerLogin returns the configured NATS credentials. If there are none and p.SharedAccount is
+// set, it falls back to the nats CLI's environment variables or context. nkey is the public NATS
+// key of the party's identity. The method is exported for riskprop's own commands.
 func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	switch {
 	case p.JWT != "" || p.Creds != "":
@@ -118,7 +118,7 @@ func nkeyLogin(setting, path string) (ServerLogin, error) {
 	return login, err
 }
 
-// readSeed reads a NATS user key from the private file at path. The caller must wipe it.
+// readSeed reads a NATS user key from the secret file at path. The caller must wipe the key.
 func readSeed(setting, path string) (nkeys.KeyPair, error) {
 	data, err := readSecretFile(setting, path)
 	if err != nil {
@@ -133,7 +133,7 @@ func readSeed(setting, path string) (nkeys.KeyPair, error) {
 	return key, nil
 }
 
-// readSecret returns the first line of a private file.
+// readSecret returns the password or token on the first line of the secret file at path.
 func readSecret(setting, path string) (string, error) {
 	data, err := readSecretFile(setting, path)
 	if err != nil {

@@ -21,13 +21,14 @@ type Consortium struct {
 	Auditor   *Public // may be nil
 	roster    *schema.Roster
 
-	// Former holds a consortium for each of the invitation's other rosters, newest first.
+	// Former holds the other consortia that appear in the invitation, one per distinct roster,
+	// newest first.
 	Former []*Consortium
 
 	// Invitation is the invitation that [ParseConsortium] read this consortium from, or nil.
 	Invitation *Invitation
 
-	// Absent lists the month's members that [Terms.Without] or [Terms.Subset] removed.
+	// Absent names the banks that [Terms.Without] or [Terms.Subset] removed from Members.
 	Absent []string
 }
 

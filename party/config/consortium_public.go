@@ -31,7 +31,8 @@ func ParsePublic(file string, data []byte) (Public, error) {
 	return public, nil
 }
 
-// public reads the fields of a party's entry. Only members may have the keys sign and seal.
+// public reads a party's name and public keys into p, whose Role must already be set. The "sign"
+// and "seal" fields are allowed only for members.
 func (m *mapping) public(p *Public) {
 	p.Name = m.name("name")
 	if p.Role == Member {
@@ -44,7 +45,7 @@ func (m *mapping) public(p *Public) {
 	m.check("nkey", checkNKey(p.NKey))
 }
 
-// role reads the required field key as a Role.
+// role parses the required field named key as a Role.
 func (m *mapping) role(key string) Role {
 	m.require(key)
 	return Role(m.choice(key, string(Member), string(Auditor), string(Operator)))

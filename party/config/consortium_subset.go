@@ -7,7 +7,7 @@ import (
 	"riskprop/schema"
 )
 
-// Threshold returns the month's agreed threshold. The terms must have a consortium.
+// Threshold returns the decryption threshold agreed for the month. t.Consortium must not be nil.
 func (t Terms) Threshold() int { return int(t.Session.withThreshold(t.Consortium).Threshold) }
 
 // Spare returns how many members may be absent from the month's run.
@@ -33,9 +33,9 @@ func (t Terms) Without(absent schema.Members) (*Consortium, error) {
 	return t.Subset(absent)
 }
 
-// Subset is like [Terms.Without] but does not limit absences, so that an attempt that broke the
-// terms can be read. If too few members remain for the agreed threshold, it uses the highest valid
-// one.
+// Subset is like [Terms.Without] but ignores the agreed limit on absences, so that callers can read
+// a session that violated it. If too few members remain for the agreed threshold, Subset lowers the
+// threshold to the highest valid value.
 func (t Terms) Subset(absent schema.Members) (*Consortium, error) {
 	c := *t.Consortium
 	c.Threshold = min(t.Threshold(), (len(c.Members)-absent.Len()-1)/2)

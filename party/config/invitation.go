@@ -20,15 +20,17 @@ import (
 	"riskprop/schema"
 )
 
-// Size limits for an invitation. Validation time grows with editions times sections.
+// Size limits for an invitation. Validation time is proportional to the number of editions
+// multiplied by the number of sections.
 const (
 	maxInvitation = 4 << 20 // bytes
 	maxEditions   = 1000
 	maxSections   = 5000
 )
 
-// An invitation is a txtar archive. Each edition is an empty section named "from MONTH", followed
-// by sections that override earlier ones from that month on.
+// An invitation is a txtar archive, whose files are called sections. Each edition starts with an
+// empty section named "from MONTH". The sections that follow it override earlier sections of the
+// same name from that month on. The servers and CA sections apply to all months.
 const (
 	invitationKind   = "riskprop invitation"
 	newestInvitation = 2
@@ -40,7 +42,7 @@ const (
 	consortiumSection = "consortium.yaml"
 	earlierSection    = "earlier.yaml" // a consortium from before the first invitation; may be repeated
 	serversSection    = "servers.yaml"
-	logSection        = "log.yaml" // overrides the log in serversSection, which applies to all months
+	logSection        = "log.yaml" // from its edition's month on, overrides the log name in serversSection
 	caSection         = "ca.pem"   // if empty, the system's root CAs are used
 	sessionSection    = "session.yaml"
 	codesSection      = "codes.yaml"
@@ -61,13 +63,16 @@ type Invitation struct {
 	sections []section
 	months   []string // first month of each edition, sorted; "" means from the start
 
-	suppliedLog string // value that this invitation supplied for its owner's Party.Log, if any
+	// suppliedLog is the log name that Party.Log took from this invitation, if any. A different
+	// Party.Log means that the user chose the log explicitly.
+	suppliedLog string
 }
 
-// section is one file of an edition. Its name determines which of the fields after summary are set.
+// section is one file in an invitation's txtar archive. The fields after summary hold its parsed
+// contents; which of them are set depends on name.
 type section struct {
 	name    string
-	from    string // first month in effect; "" means all, as for servers, CA and earlier consortia
+	from    string // first month in which the section applies; "" means every month
 	edition int    // edition number, starting at 1
 	data    []byte
 	summary []string // human-readable description of the contents
@@ -128,8 +133,9 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 		path, 2*len(want))
 }
 
-// trailingSpace matches whitespace that copying and pasting may append to lines. Such whitespace is
-// part of the digest, so plainText must not strip it.
+// trailingSpace matches whitespace that copying and pasting may append to lines. plainText must not
+// strip it, because the original invitation may also have trailing whitespace, which its digest
+// covers.
 var trailingSpace = regexp.MustCompile(`(?m)[ \t]+$`)
 
 func errNoInvitation(file string) error {
@@ -245,12 +251,13 @@ func (s *section) parse(source string) (err error) {
 	return err
 }
 
-// sampleMonth stands in for any month when a template is checked.
+// sampleMonth is an arbitrary month that is substituted for MONTH to validate or inspect a session
+// template.
 const sampleMonth = "2026-11"
 
 // checkTemplate returns an error unless the session file is usable as a template for any month.
 func checkTemplate(file string, data []byte) error {
-	for _, month := range []string{sampleMonth, "2027-02"} { // two months, to detect a hard-coded one
+	for _, month := range []string{sampleMonth, "2027-02"} { // using two months detects a hard-coded month
 		s, err := parseMonthly(file, data, month)
 		if err != nil {
 			return err
@@ -305,16 +312,16 @@ func (t terms) sample() *Session {
 // manifest returns the effective session parameters for sampleMonth.
 func (t terms) manifest() schema.PropagateManifest { return t.manifestOf(t.sample()) }
 
-// manifestOf returns the effective parameters of s under these terms. MaxRuns includes the default
-// limit, which the signed manifest omits.
+// manifestOf returns the effective parameters of s under these terms. Unlike the manifest that the
+// members sign, the result has the default run limit in MaxRuns if s sets no limit.
 func (t terms) manifestOf(s *Session) schema.PropagateManifest {
 	m := s.withThreshold(t.consortium())
 	m.MaxRuns = t.maxRuns(s)
 	return m
 }
 
-// Month returns the session and consortium for month, such as "2026-11" or "last". The consortium
-// is nil if month precedes the first edition.
+// Month returns the session and consortium for month, which has the form "2026-11" or is "last" for
+// the previous month. The consortium is nil if no edition covers that month.
 func (v *Invitation) Month(month string) (*Session, *Consortium, error) {
 	_, named := cutMonth("@"+month, time.Now())
 	if named == "" {

@@ -12,11 +12,12 @@ import (
 type MonthlyAbsence struct {
 	Months
 	Spare   int    `json:"spare"`
-	StartBy string `json:"start_by,omitempty"` // as in the template; empty if Spare is 0
+	StartBy string `json:"start_by,omitempty"` // the session template's start_by value; empty if Spare is 0
 
-	// PossibleThreshold is the highest threshold, up to the agreed one, at which start_by would
-	// allow more than Spare absences, and PossibleSpare is how many. Both are 0 if there is no such
-	// threshold.
+	// PossibleThreshold and PossibleSpare describe how other terms could allow more than Spare
+	// absences. PossibleThreshold is the highest threshold, up to the agreed one, that would do so
+	// if start_by were set. PossibleSpare is the number of absences it would allow. Both are 0 if
+	// there is no such threshold.
 	PossibleThreshold int `json:"possible_threshold,omitempty"`
 	PossibleSpare     int `json:"possible_spare,omitempty"`
 
@@ -63,7 +64,8 @@ func (t terms) absence() (a MonthlyAbsence) {
 	return a
 }
 
-// setting returns the template's value for key, with MONTH unexpanded, or "" if it is not set.
+// setting returns the value of the top-level YAML key in s, with MONTH unexpanded, or "" if the key
+// is not set.
 func (s section) setting(key string) (text string) {
 	top, err := parseYAML(sessionSection, s.data, fileLimits)
 	if err != nil {
@@ -77,8 +79,8 @@ func (s section) setting(key string) (text string) {
 	return text
 }
 
-// Describe explains the rule in words, including any change that would allow more absences and its
-// security cost.
+// Describe returns a sentence stating how many banks may be absent. If a change to the terms would
+// allow more, it also states that change and the security cost of any lower threshold.
 func (a MonthlyAbsence) Describe() string {
 	rule := "all banks must take part"
 	if a.Spare > 0 {
@@ -91,7 +93,8 @@ func (a MonthlyAbsence) Describe() string {
 	return fmt.Sprintf("%s, %s; %d could be missing if the terms had %s", a.Phrase(), rule, a.PossibleSpare, a.needs)
 }
 
-// absence warns if a run may proceed with more members absent, or after a shorter wait for them.
+// absence warns if the new terms let a run proceed with more members absent, or after a shorter
+// wait for late members.
 func (c *monthComparison) absence() {
 	before := Terms{Session: c.old, Consortium: c.before.consortium(), Version: c.before.version()}.Spare()
 	after := Terms{Session: c.next, Consortium: c.after.consortium(), Version: c.after.version()}.Spare()

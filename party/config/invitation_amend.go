@@ -21,8 +21,9 @@ import (
 
 // Amendment is a change to an invitation. Empty fields leave the corresponding terms unchanged.
 type Amendment struct {
-	// From is the first month affected. If empty, it defaults to the current month, or in a first
-	// edition to all months (last month if Log is periodic).
+	// From is the first month affected. It defaults to the current month, or to the invitation's
+	// first month if that is later. A first edition by default covers all months, or starts with
+	// the previous month if Log ends in -YEAR or -MONTH.
 	From       string
 	Consortium *Consortium
 	Earlier    []*Consortium // consortia that used the log before there was an invitation
@@ -43,8 +44,8 @@ type Amendment struct {
 	Repeat string
 }
 
-// Amend returns the invitation with a appended as a new edition, or v itself if nothing changes. A
-// repeat appends several editions.
+// Amend returns a copy of v with the amendment appended as a new edition, or v itself if nothing
+// changes. If a.Repeat is set, it appends several editions.
 func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if a.Repeat != "" {
 		return v.repeat(a, time.Now())
@@ -114,8 +115,9 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	return parseInvitation("the invitation", text, sources)
 }
 
-// sections converts the amendment to archive sections without validating them. last is the current
-// servers section, which supplies defaults.
+// sections converts the amendment to archive sections, whose contents are parsed later. The
+// parameter last is the current servers section; it supplies any server settings that the amendment
+// omits.
 func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 	add := func(name string, data []byte) { sections = append(sections, txtar.File{Name: name, Data: data}) }
 	for _, c := range a.Earlier {
@@ -175,9 +177,10 @@ func serverSettings(sharedAccount, allowNonTLS bool) (lines []string) {
 	return lines
 }
 
-// adaptTemplate checks the amendment's template against the members for month, while errors can
-// still cite lines of the original file. For version 1, it removes start_by and mean_score so that
-// release 0.3.0 can read the template.
+// adaptTemplate checks the amendment's session template, if any, against the members in the given
+// month. Checking before the template is embedded lets errors cite lines of the original file. For
+// a version 1 invitation, it also removes start_by and mean_score from the template in sections, so
+// that release 0.3.0 can read it.
 func (v *Invitation) adaptTemplate(sections []txtar.File, a Amendment, month string) error {
 	if a.Session == "" {
 		return nil
@@ -200,7 +203,7 @@ func (v *Invitation) adaptTemplate(sections []txtar.File, a Amendment, month str
 	return err
 }
 
-// versionAfter returns the format version of the latest terms once a is applied.
+// versionAfter returns the format version that the latest terms will have after the amendment.
 func (v *Invitation) versionAfter(a Amendment) int {
 	if v.text == nil {
 		return cmp.Or(a.Version, newestInvitation)
@@ -240,8 +243,9 @@ func certificatesIn(data []byte) (certificates []byte) {
 	return certificates
 }
 
-// Changes returns a month-by-month diff from earlier to v, or the full history of v if earlier is
-// nil. It returns an error unless v extends earlier.
+// Changes returns a month-by-month diff from the earlier invitation to v, or the full history of v
+// if earlier is nil. It returns an error unless v is the earlier invitation with zero or more
+// editions appended.
 func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 	if err := v.checkExtends(earlier); err != nil {
 		return nil, err
@@ -269,8 +273,8 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 	return lines, nil
 }
 
-// checkExtends returns an error unless v consists of earlier, which may be nil, followed by zero or
-// more editions.
+// checkExtends returns an error unless v is the earlier invitation with zero or more editions
+// appended. A nil invitation is treated as having no editions.
 func (v *Invitation) checkExtends(earlier *Invitation) error {
 	earlier = cmp.Or(earlier, &Invitation{text: txtar.Parse(v.text).Comment})
 	rest, continues := bytes.CutPrefix(v.text, earlier.text)

@@ -11,7 +11,7 @@ import (
 	"riskprop/schema"
 )
 
-// nearCeilingPercent is the percentage of its account ceiling at which a bank gets a warning.
+// A bank is warned when its number of accounts reaches nearCeilingPercent percent of its ceiling.
 const nearCeilingPercent = 90
 
 // ceilings reads the per-member form of max_accounts into s.Ceilings.
@@ -108,8 +108,8 @@ func (v *Invitation) Ceilings() []MonthlyCeilings {
 	return all
 }
 
-// ceilings returns the banks' ceilings, sorted by name. It returns nil only if the terms set
-// neither ceilings nor a limit on the share of scores released.
+// ceilings returns the per-bank ceilings, sorted by name. If there are none, the result is empty
+// but non-nil when the terms set alert_share or open_share, and nil otherwise.
 func (t terms) ceilings() []Ceiling {
 	s := t.sample()
 	scores := s.propagate.Opened

@@ -41,16 +41,17 @@ func (m *mapping) banks() map[string]string {
 	return banks
 }
 
-// listedCode matches a BIC, an IBAN prefix or a national bank code, but rarely a word in a bank's
-// name.
+// listedCode matches a BIC, an IBAN prefix or a national bank code. It is strict so that words in a
+// bank's name are rarely mistaken for a list of codes.
 var listedCode = regexp.MustCompile(`^([A-Z0-9]{8}|[A-Z0-9]{11}|[a-z0-9]{8}|[a-z0-9]{11}|` +
 	`[A-Z]{2} ?[A-Z]{4}|[A-Z]{4}|([A-Z]{2})?[0-9 -]{3,})$`)
 
-// SplitCodes returns a copy of banks with an extra entry for each code in a multi-code key such as
-// "BOBBNL2A, BOBBBEBB". Digests are computed over the original keys.
+// SplitCodes returns a copy of banks, which maps bank codes to names. For a key that lists several
+// codes, such as "BOBBNL2A, BOBBBEBB", it adds an entry for each code. [Terms.Digest] is computed
+// from the unsplit keys.
 func SplitCodes(banks map[string]string) map[string]string {
 	split := make(map[string]string)
-	short := func(word string) bool { return len(word) < 8 } // a single code can have spaces
+	short := func(word string) bool { return len(word) < 8 } // a short word may be part of a code with spaces
 	for _, key := range slices.Sorted(maps.Keys(banks)) {
 		list := strings.FieldsFunc(key, func(r rune) bool { return strings.ContainsRune(",;/|", r) })
 		if len(list) == 1 && !slices.ContainsFunc(strings.Fields(list[0]), short) {
@@ -67,9 +68,9 @@ func SplitCodes(banks map[string]string) map[string]string {
 	return split
 }
 
-// Complete fills in m with the date range, bank codes, time zone, currency and rates for month,
-// such as "2026-11". If bank joined after month, all but the dates come from its first month as a
-// member.
+// Complete fills in m with the date range, bank codes, time zone, currency and rates for the given
+// month, such as "2026-11". If the bank only became a member later, the settings other than the
+// date range come from its first month as a member.
 func (v *Invitation) Complete(m *Map, bank, month string) error {
 	start, err := time.Parse(dates.MonthLayout, month)
 	if err != nil || m.Time.Layout == "" {

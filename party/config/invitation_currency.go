@@ -17,7 +17,7 @@ import (
 // Auxiliary files that riskprop prepare writes to a bank's data folder. They do not affect scores.
 const (
 	TotalsFile   = "totals.json"
-	AdjacentFile = "adjacent.csv" // dated payments with other banks just before and after the periods
+	AdjacentFile = "adjacent.csv" // payments with other banks dated just outside the prepared date range
 )
 
 // PreparedCurrency returns the currency of the data that riskprop prepare wrote to dir, or "" if
@@ -63,7 +63,7 @@ func (m *mapping) rates() map[string]Rate {
 	return rates
 }
 
-// agreedRates reads an invitation's exchange rates and adds a rate of 1 for base.
+// agreedRates reads an invitation's exchange rates and adds a rate of 1 for the base currency.
 func (m *mapping) agreedRates(base string) map[string]Rate {
 	if base == "" {
 		m.forbid("needs a base currency, such as currency: EUR", "rates")
@@ -79,9 +79,9 @@ func (m *mapping) agreedRates(base string) map[string]Rate {
 	return rates
 }
 
-// completeRates adds the agreed currency and rates to m, which may define further currencies. A
-// mapping with amounts in cents inherits no rates: it must list each one it needs, at a hundredth
-// of the agreed value.
+// completeRates adds the invitation's currency and exchange rates to m, which may define further
+// currencies. If one of m's rates is a hundredth of the agreed rate, m's amounts are taken to be in
+// cents. In that case no rates are added, and m must list every rate it needs.
 func (c codes) completeRates(m *Map) error {
 	if c.currency == "" {
 		return nil

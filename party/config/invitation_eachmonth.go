@@ -9,29 +9,32 @@ import (
 	"riskprop/party/dates"
 )
 
-// MONTH can appear anywhere in a template, so checking one month is not enough. A review checks
-// every month in this window around the present, which reaches as far back as riskprop monthly
-// does. Outside it, bisection finds the month in which a month-relative time overtakes a fixed one.
+// When terms are reviewed, every month from monthsBack before the present to monthsAhead after it
+// is compared, because MONTH can appear anywhere in a session template. monthsBack matches how far
+// back "riskprop monthly" looks. Outside this range, bisection finds the months in which the
+// warnings change, as when a deadline relative to MONTH becomes later than a fixed deadline.
 const (
 	monthsBack  = 120
 	monthsAhead = 36
 )
 
-// These months replace the open ends of a range. Any template time relative to them is still within
-// the valid range.
+// distantPast and distantFuture serve as the bounds of an open-ended range of months. They are
+// chosen so that a template's times relative to MONTH are still valid in these months.
 const (
 	distantPast   = "1970-02"
 	distantFuture = "9996-12"
 )
 
-// monthComparison detects weakened terms in a single month.
+// monthComparison compares the old and new terms for one month, and warns about weakened
+// safeguards.
 type monthComparison struct {
 	comparison
 	month     string
 	old, next *Session
 }
 
-// eachMonth compares the terms that can differ between the months of the span.
+// eachMonth compares the old and new session templates with the months of c.span substituted for
+// MONTH. It adds each warning to c.warnings, along with the months to which it applies.
 func (c *comparison) eachMonth() {
 	inRange := func(month string) string { return min(max(month, distantPast), distantFuture) }
 	first := c.compareMonth(inRange(c.span.From))
@@ -54,11 +57,14 @@ func (c *comparison) eachMonth() {
 	}
 }
 
-// bisect returns the months after a and up to b in which the warnings may change, in order.
+// bisect returns, in order, a comparison for each month in (a.month, b.month] whose warnings may
+// differ from the previous month's warnings.
 func (c *comparison) bisect(a, b *monthComparison) []*monthComparison {
 	from, until := monthNumber(a.month), monthNumber(b.month)
 	now := monthNumber(dates.Month(c.Now))
-	same := func(v, w TermWarning) bool { // ignore leave_out details: payment kinds may contain MONTH
+	// The text of a leave_out warning lists payment kinds, which may contain MONTH and so differ
+	// every month. Treat all such warnings as equal.
+	same := func(v, w TermWarning) bool {
 		return v == w || (v.Term == "leave_out" && w.Term == v.Term)
 	}
 	switch outside := until < now-monthsBack || from > now+monthsAhead; {

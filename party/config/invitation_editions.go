@@ -7,9 +7,9 @@ import (
 	"riskprop/schema"
 )
 
-// MonthOf infers a session's month from its ID. It returns the month for which an edition uses that
-// ID, or else the only month in the ID, or "". v may be nil. It is exported for riskprop's own
-// commands.
+// MonthOf returns the month to which a session ID belongs, or "" if it is unknown. If the ID could
+// refer to several months, MonthOf picks the month for which an edition of v uses that ID. v may be
+// nil. The method is exported for riskprop's own commands.
 func (v *Invitation) MonthOf(session string) string {
 	var candidates []string // session IDs from a template always contain their month
 	for end := len(lastMonth); end <= len(session); end++ {
@@ -32,8 +32,9 @@ func (v *Invitation) MonthOf(session string) string {
 	return only
 }
 
-// Invited returns the invitation's consortium for session, which is a session ID or a month. It
-// returns nil if there is no invitation, or the month is unknown or precedes the first edition.
+// Invited returns the consortium that c.Invitation specifies for session, which is a session ID or
+// a month. It returns nil if there is no invitation, the month is unknown, or no edition covers the
+// month.
 func (c *Consortium) Invited(session string) *Consortium {
 	month := c.Invitation.MonthOf(session)
 	if c.Invitation == nil || month == "" {
@@ -42,8 +43,8 @@ func (c *Consortium) Invited(session string) *Consortium {
 	return c.Invitation.terms(month).consortium()
 }
 
-// History returns the distinct terms that month has had across editions, newest first. It is
-// exported for riskprop's own commands.
+// History returns the distinct terms that successive editions have set for the given month, newest
+// first. It is exported for riskprop's own commands.
 func (v *Invitation) History(month string) (history []Terms) {
 	past := Invitation{sections: slices.Clone(v.sections), months: v.months}
 	for edition := len(v.months); edition > 0; edition-- {
@@ -60,8 +61,8 @@ func (v *Invitation) History(month string) (history []Terms) {
 	return history
 }
 
-// EarlierRuns returns the IDs of the runs of month that preceded session, oldest first, or nil if
-// session is not a repeat. It is exported for riskprop's own commands.
+// EarlierRuns returns the IDs of the month's runs before the given session, oldest first, or nil if
+// that session does not repeat the month. It is exported for riskprop's own commands.
 func (v *Invitation) EarlierRuns(month, session string) []string {
 	repeats := v.repeats(month)
 	repeat, found := repeats[session]
@@ -86,8 +87,8 @@ func (v *Invitation) HasThreshold(c *Consortium) bool {
 	})
 }
 
-// ID returns a digest of the first edition. It identifies the consortium, whatever later editions
-// change. It is exported for riskprop's own commands.
+// ID returns a digest of the first edition, which serves as a stable identifier of the consortium
+// across later editions. It is exported for riskprop's own commands.
 func (v *Invitation) ID() string {
 	var parts [][]byte
 	for _, s := range v.sections {

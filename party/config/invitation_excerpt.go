@@ -32,7 +32,9 @@ func (e Excerpt) digest() [32]byte {
 	for _, name := range slices.Sorted(maps.Keys(e.Ceilings)) {
 		parts = append(parts, []byte(name), []byte(strconv.Itoa(e.Ceilings[name])))
 	}
-	if e.MeanScore > 0 { // adds one element, so it cannot be confused with a ceiling, which adds two
+	// MeanScore adds one element to parts and each ceiling adds two, so the encoding is
+	// unambiguous.
+	if e.MeanScore > 0 {
 		parts = append(parts, fmt.Append(nil, e.MeanScore))
 	}
 	return schema.Digest("riskprop/v1 terms", parts...)
