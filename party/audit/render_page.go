@@ -87,8 +87,8 @@ func (r *Report) names() string {
 // digest is a hash or fingerprint for the reader to check. With explains what to compare it with.
 type digest struct{ Name, Value, With string }
 
-// comparisons returns the digests that the reader should check. A key shared by several sessions
-// appears once.
+// comparisons returns the digests that the reader should check. If several sessions share a key,
+// its ID is listed once.
 func (r *Report) comparisons() []digest {
 	var list []digest
 	with := "It matches the auditor's own copy of the consortium file."
@@ -147,8 +147,10 @@ func (s *Session) lanes() []lane {
 // turn describes one member's action in a round.
 type turn struct {
 	Member string
-	After  float64 // seconds from the round's start to the member's head, or to the round's end without one
-	Note   string  // explains an abort, dropout or missing head; otherwise empty
+	// After is the number of seconds from the start of the round to the member's head. If the
+	// member has no head, it is the duration of the round.
+	After float64
+	Note  string // explains an abort, dropout or missing head; otherwise empty
 }
 
 // turns returns the members' turns in r in chronological order.
@@ -175,7 +177,8 @@ func (s *Session) turns(r session.Round) []turn {
 	return list
 }
 
-// roundStart returns the start time of r, which is when the previous round completed.
+// roundStart returns the start time of r: the end of the previous round or, for the first round,
+// the time of its first head.
 func roundStart(r session.Round) time.Time { return r.Last.Add(-seconds(r.Took)) }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

@@ -8,7 +8,7 @@ import (
 	"riskprop/schema"
 )
 
-// summary condenses the replay's result for the register.
+// summary returns the session's audit result in the short form used by the register of runs.
 func (s *Session) summary() evidence.Replay {
 	r := evidence.Replay{Name: evidence.Name{Protocol: s.Protocol, Session: s.Session}, Status: heads.StatusFailed,
 		Outcome: s.Outcome, Transcript: s.History, Without: s.Without,

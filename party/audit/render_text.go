@@ -20,8 +20,8 @@ var (
 	currentWording = wording{"Transcript hash", "Consortium fingerprint", "Add --all for the full report.",
 		displayOutcome}
 
-	// releasedWording is used by Text(false). No command prints it, but the fixtures of past
-	// releases depend on it.
+	// releasedWording is the wording of past releases, which their test fixtures expect. It is used
+	// by Text(false), which no command calls.
 	releasedWording = wording{"History", "Consortium", "With --all, this answers all questions of an auditor.",
 		func(stored string) string { return stored }}
 )

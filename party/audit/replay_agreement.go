@@ -24,8 +24,8 @@ type agreement struct {
 	config.Terms
 	attempt *session.Description
 	absent  schema.Members
-	starts  map[string]startEvent // each member's start event for this session, terms and roster
-	backers int                   // number of members whose last start event before joining names these terms
+	starts  map[string]startEvent // by member name; limited to events that match this session, terms and roster
+	backers int                   // number of members whose last start event before the session names these terms
 }
 
 type startEvent struct {
@@ -33,8 +33,8 @@ type startEvent struct {
 	at time.Time
 }
 
-// newAgreement pairs s with t, using records from [client.Starts]. It returns nil unless t lists
-// every member of s with the same keys.
+// newAgreement pairs session s with terms t, and collects the matching start events from records
+// (see [client.Starts]). It returns nil unless t lists every member of s with the same keys.
 func newAgreement(t config.Terms, s *session.Description, records []bus.Record) *agreement {
 	g := &agreement{Terms: t, attempt: s, starts: make(map[string]startEvent)}
 	roster := t.Consortium.Roster()
@@ -70,8 +70,8 @@ func (g *agreement) earliest() time.Time { return g.Session.StartBy.Add(g.Sessio
 func (g *agreement) isEarly(s startEvent) bool { return g.absent != 0 && s.at.Before(g.earliest()) }
 
 // isSigned reports whether more members than the threshold, and hence at least one honest member,
-// signed the terms. Not all need sign, since a member may join a full-roster session without a
-// start event.
+// signed the terms in a start event. It does not require all members, since they may join without a
+// start event when nobody is absent.
 func (g *agreement) isSigned() bool { return len(g.starts) > g.Threshold() }
 
 // differences names the parameters in which the session departs from the terms.
@@ -89,7 +89,8 @@ func (g *agreement) breach() string {
 		return fmt.Sprintf("%d of the %d members are absent, and the terms allow %d",
 			g.absent.Len(), len(g.Consortium.Members), g.Spare())
 	}
-	// Until every member has sent a manifest, the prevailing one may come from a malicious party.
+	// s holds the most common manifest. Until every member has sent a manifest, that may be one
+	// from a malicious party.
 	if names := g.differences(); names != nil && s.Signers == s.Roster.Len() {
 		return "its members have signed other parameters than the terms have: " + human.List(names)
 	}
@@ -108,8 +109,9 @@ func (g *agreement) breach() string {
 
 func (g *agreement) absentNames() []string { return g.absent.Names(g.Consortium.Roster().Names()) }
 
-// forEvidence returns the terms and start events to embed in an evidence file, or nil if the file
-// does not need them or could not prove them. g may be nil.
+// forEvidence returns the terms and start events to embed in an evidence file. It returns nil if g
+// is nil. If no member was absent, it also returns nil unless the terms set ceilings and enough
+// members signed them.
 func (g *agreement) forEvidence() *evidence.Terms {
 	if g == nil || (g.absent == 0 && (g.Session.Ceilings == nil || !g.isSigned())) {
 		return nil
@@ -121,8 +123,9 @@ func (g *agreement) forEvidence() *evidence.Terms {
 	return terms
 }
 
-// termsHistory returns the trusted invitation's versions of the session's terms, newest first. It
-// returns nil unless one sets ceilings or start_by, which manifests do not record.
+// termsHistory returns the session's terms from each edition of the trusted invitation, newest
+// first. It returns nil unless some edition sets ceilings or start_by, two terms that manifests do
+// not record.
 func (s *source) termsHistory(described *session.Description) []config.Terms {
 	if s.known == nil || described.Proto != schema.Propagate {
 		return nil
@@ -137,9 +140,9 @@ func (s *source) termsHistory(described *session.Description) []config.Terms {
 }
 
 // agreement selects the terms to check the session against, or returns nil if none apply. Terms
-// embedded in an evidence file take precedence. Otherwise it picks the invitation's version with
-// which most members started. Ties favour the newest version that the session satisfies, so that a
-// later edition cannot invalidate the session.
+// embedded in an evidence file take precedence. Otherwise, among the editions of the invitation
+// that fit the session, it picks the one named by the most members' start events. Ties favour the
+// newest edition that the session satisfies, so that a later edition cannot invalidate the session.
 func (s *source) agreement(ctx context.Context, described *session.Description) (*agreement, error) {
 	if s.month != nil {
 		return newAgreement(s.month.Terms, described, s.month.Events), nil
@@ -157,7 +160,7 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 		switch g := newAgreement(t, described, records); {
 		case g == nil, g.absent == 0 && g.differences() != nil:
 		case g.absent != 0 && !g.isSigned() && s.known.WithRoster(described.Roster) != nil:
-			// The session used an earlier roster, not a subset of this one.
+			// Nobody was absent: the session ran with the full roster of an earlier edition.
 		case best == nil, g.backers > best.backers:
 			best = g
 		case g.backers == best.backers && best.breach() != "" && g.breach() == "":
@@ -167,8 +170,9 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 	return best, nil
 }
 
-// checkTerms checks s against its month's terms and fails verification on a breach. It must run
-// after assess. If no terms apply, it checks the ceilings in agreed, an optional session file.
+// checkTerms checks s against its month's terms, and marks s as failing verification if it violates
+// them. If no terms apply, it checks the ceilings in the optional session file (agreed). It must
+// run after assess.
 func (s *Session) checkTerms(
 	ctx context.Context, src *source, described *session.Description, agreed *config.Session,
 ) error {

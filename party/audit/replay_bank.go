@@ -114,8 +114,8 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 	return nil
 }
 
-// examineAccusation updates s.Outcome if the replayed member blamed another member. failure is the
-// error that its replay found.
+// examineAccusation adds the finding of a member's replay to s.Outcome, if that member aborted the
+// session and its replay blames another member. failure is the error that ended the replay.
 func (s *Session) examineAccusation(failure error) {
 	accusation := s.accusation
 	accuser := accusation != "" && s.status.EndedBy == s.Bank.Party
@@ -160,8 +160,8 @@ func sentIn(r session.Round, name string) bool {
 	return slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Member == name && !head.Abort })
 }
 
-// problem explains b.Difference: either the data changed, or the member sent a record inconsistent
-// with them.
+// problem explains b.Difference: either the member's data changed after the session, or the member
+// sent a record that does not follow from its data.
 func (b *Bank) problem() string {
 	if b.OtherData {
 		return "the data differ from what " + b.Party + " used in the session: " + b.Difference
@@ -173,9 +173,10 @@ func (b *Bank) problem() string {
 	return text
 }
 
-// run re-executes the member's party, stopping at the first record that differs from the log or, if
-// firstRound is set, after the first round. failure is why the party stopped; err means that the
-// replay itself failed.
+// run replays the member's side of s and records the outcome in result. It stops at the first
+// record that differs from the log or, if firstRound is set, after the first round. It returns two
+// errors: failure is the reason why the replayed party stopped, and err is set if the replay itself
+// failed.
 func (b *bank) run(ctx context.Context, src *source, result *Bank, s *session.Description,
 	firstRound bool) (m *party.Machine, failure, err error) {
 	var l *ledger.Ledger
@@ -232,7 +233,7 @@ func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 		return b.grantMachine(s, first, err)
 	}
 	if !s.Propagate.OwnKey() {
-		log := src.log // if no source has the key generation, the member may have a backup of its share
+		log := src.log // fallback: even without the key generation's log, KeyShare may find a backup
 		if found, err := b.public.sources.sourceOf(s.KeySession()); err == nil {
 			log = found.log
 		}
@@ -252,11 +253,12 @@ func (b *bank) grantMachine(s *session.Description, first party.Round, err error
 	if err != nil {
 		return nil, err
 	}
-	self, _ := s.Roster.Index(b.name) // ReadGrant verified that the member is in the roster
+	self, _ := s.Roster.Index(b.name) // checkIdentity verified that the member is in the roster
 	return party.NewReplay(s.Session, self, b.grant.Keys, first)
 }
 
-// readLedger reads the member's data under the rules of s, and sets b.folder to their directory.
+// readLedger reads the member's data under the rules of s. If b.config is set, it first points
+// b.folder at the session's data directory.
 func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
 	return b.read(s, propagate.Rules(s.Propagate))
 }

@@ -113,8 +113,8 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 		session.ID, shorter.name, longer.name, human.Count(more, "head"))
 }
 
-// timeDifference describes the first head in common whose timestamp differs between a and b, or
-// returns "".
+// timeDifference describes the first of the common heads whose timestamp differs between a and b,
+// or returns "".
 func timeDifference(a, b *source, session party.Session, common []headInfo) string {
 	for _, head := range common {
 		if one, other := a.index.records[head.subject].stored, b.index.records[head.subject].stored; !one.Equal(other) {
@@ -127,11 +127,13 @@ func timeDifference(a, b *source, session party.Session, common []headInfo) stri
 	return ""
 }
 
-// compareParts compares the parts of two copies that share the heads in common. It returns the
-// number of identical broadcast parts and describes the first difference, if any. If isCut is set,
-// shorter ends early, so it may be missing parts from its last round onwards and parts whose heads
-// it does not contain.
-func compareParts(shorter, longer *source, session party.Session, common []headInfo, isCut bool) (same int, text string) {
+// compareParts compares the parts in two copies of a session, given their common heads. It returns
+// the number of identical broadcast parts and a description of the first difference, if any. isCut
+// means that the shorter copy ends early. That copy may then omit parts from its last round
+// onwards, and parts whose heads it does not contain.
+func compareParts(
+	shorter, longer *source, session party.Session, common []headInfo, isCut bool,
+) (same int, text string) {
 	var last schema.Slot
 	if len(common) > 0 {
 		last, _ = schema.ParseSubject(common[len(common)-1].subject)

@@ -25,8 +25,8 @@ import (
 
 // dataDifference describes the first difference between the member's current data and the data it
 // used in s, or returns "". It relies on the sealed messages that the member sent to itself: a data
-// digest and edge tags in the first round, and its initial scores later. own is that first-round
-// message recomputed from the current data.
+// digest and edge tags in the first round, and its initial scores later. The own parameter holds
+// the first-round message, recomputed from the current data.
 func (b *bank) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
 	own []bus.Record) (string, error) {
 	keys, err := b.sessionKeys(s, [32]byte{}) // sealing keys do not depend on the input digest
@@ -134,8 +134,9 @@ func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules led
 	return text + "has been added since the session", err
 }
 
-// accountDifference describes how the member's current accounts differ from own, the initial scores
-// that it logged. tags is its first-round message to itself, recomputed from the current data.
+// accountDifference describes how the member's accounts have changed since the session. The own
+// parameter holds the initial scores that the member sent to itself in the session, and tags holds
+// its first-round message to itself, recomputed from the current data.
 func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
 	tags, own []byte) (string, error) {
 	key, err := b.public.key(ctx, s.KeySession())

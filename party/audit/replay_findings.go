@@ -13,8 +13,8 @@ import (
 	"riskprop/schema"
 )
 
-// maxFindings caps the number of non-serious findings listed, since any member can write records
-// that cause them.
+// maxFindings is the number of findings after which only serious ones are listed. The limit is
+// needed because any member can write records that cause findings.
 const maxFindings = 1000
 
 // signed summarizes a session's validly signed heads, including those that did not affect the
@@ -62,8 +62,8 @@ func (s *signed) unfitReporters() (members []string) {
 	return members
 }
 
-// votedAbsent reports whether the replay stopped in a round decided by votes, one of which lists
-// member as absent. With n members, votes on round r are numbered r+1 to r+n.
+// votedAbsent reports whether member is listed as absent by a vote on the round in which the replay
+// stopped. With n members, votes on round r have the round numbers r+1 to r+n.
 func (s *Session) votedAbsent(member string) bool {
 	round := s.status.Round
 	return s.voting && slices.ContainsFunc(s.signed.votes, func(v vote) bool {
@@ -80,8 +80,8 @@ func (s *signed) isLatePage(slot schema.Slot) bool {
 
 // inspect reads all heads of a replayed session and checks the parts in x against them. If x is
 // nil, it checks only the heads. reader names the member whose sealed parts should be present.
-// Unsigned parts are detected only in files, since parts on a live log are located through their
-// heads.
+// Parts that no head lists are detected only in exported files, since parts on a live log are
+// located through their heads.
 func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Session, x *index, reader string) error {
 	listed := make(map[string]bool)
 	s.signed = signed{transcripts: make(map[int][][32]byte), heads: make(map[schema.Slot]bool),
@@ -118,9 +118,10 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 	return nil
 }
 
-// reportUnlisted adds a finding for a part that no head lists. Exports locate parts through their
-// heads, so a part without a head shows that the file lost that head. This may be the only sign of
-// the loss if the sender then left, or the session ended in that round.
+// reportUnlisted adds a finding for a part that no head lists. An export finds parts through their
+// heads, so a part without its head shows that the head was lost from the file. There may be no
+// other sign of the loss if the sender then left the session, or if the session ended in that
+// round.
 func (s *Session) reportUnlisted(named party.Session, subject string) {
 	f := Finding{Subject: subject, Text: "is ignored: no member has signed it", unsigned: true}
 	slot, err := schema.ParseSubject(subject)
@@ -134,8 +135,8 @@ func (s *Session) reportUnlisted(named party.Session, subject string) {
 	s.addFinding(f)
 }
 
-// inspectParts checks the parts listed by event against x, and records in listed whether each is
-// present.
+// inspectParts checks each part that event lists against x, and adds findings for missing or
+// altered parts. It sets listed[subject] to whether the part is present.
 func (s *Session) inspectParts(event schema.Event, x *index, reader string, listed map[string]bool) {
 	for slot, ref := range event.Listed() {
 		_, there := x.records[slot.Subject()]
@@ -153,8 +154,8 @@ func (s *Session) inspectParts(event schema.Event, x *index, reader string, list
 	}
 }
 
-// flaw describes how the part in slot is missing or differs from its signed ref, or returns "".
-// Parts that reader cannot read may be absent.
+// flaw describes how the part in slot is missing or differs from ref, its signed digest and size,
+// or returns "". A missing part is not a flaw if it is sealed for someone other than reader.
 func (x *index) flaw(slot schema.Slot, ref schema.Ref, reader string) string {
 	record, there := x.records[slot.Subject()]
 	switch {
@@ -178,11 +179,11 @@ func (s *Session) addFinding(f Finding) {
 	s.Findings = append(s.Findings, f)
 }
 
-// isRequired reports whether a missing or altered part in slot is a serious finding. For a sealed
-// part, it is if the session completed that round. For a broadcast, it is if the session failed in
-// that round, votes decide the round, and no vote lists the sender as absent. The auditor's state
-// machine checks the other required parts itself. Parts from a member that was too late or had left
-// are never required.
+// isRequired reports whether it is a serious finding if the part in slot is missing or altered. A
+// sealed part is required if the session completed its round. A broadcast part is required if the
+// session failed in its round, that round is decided by votes, and no vote lists the sender as
+// absent. Other broadcasts are checked by the auditor's state machine. Parts from a member that was
+// too late or had left are never required.
 func (s *Session) isRequired(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
 	if at < 0 || !sentIn(s.Rounds[at], slot.From) {
@@ -194,8 +195,8 @@ func (s *Session) isRequired(slot schema.Slot) bool {
 	return slot.Round < s.status.Round || s.State == session.Ended
 }
 
-// downgradeFindings marks findings in the last complete round as not serious if the part's
-// recipient aborted the session, since the missing part may have caused the abort.
+// downgradeFindings clears Serious on findings about parts in the last complete round whose
+// recipient aborted the session. The missing or altered part may have caused the abort.
 func (s *Session) downgradeFindings() {
 	for i := range s.Findings {
 		slot, err := schema.ParseSubject(s.Findings[i].Subject)

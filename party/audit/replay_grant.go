@@ -15,8 +15,8 @@ import (
 
 // Grant derives the session keys of the member configured in o.Config for o.Session or o.Month.
 // Save them with [config.WriteGrant]. Together with the member's evidence and data, they let a
-// supervisor replay the member's side. A grant for a key generation, or for a version 3 session,
-// which generates its own key, includes the member's key share.
+// supervisor replay the member's side. If the session generates a key, as key generations and
+// protocol 6 propagations do, the grant also reveals the member's key share.
 func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	p, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
@@ -45,8 +45,8 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	return grant, err
 }
 
-// deriveGrant returns the member's keys for a session. They depend on the data with which the
-// member took part, so it replays the first round to check that the data are the same.
+// deriveGrant returns the member's keys for a session. The keys depend on the data that the member
+// used, so deriveGrant replays the first round to check that the data have not changed.
 func (b *bank) deriveGrant(ctx context.Context, log *source, s *session.Description) (config.Grant, error) {
 	if err := b.checkIdentity(s); err != nil {
 		return config.Grant{}, err

@@ -46,7 +46,8 @@ func (s *Session) judge(e *replayEnd, now time.Time) {
 			where, human.List(later))
 	}
 	unconfirmed := e.machine.Done() || (s.voting && party.VerdictOf(e.failure) != party.VerdictUnfit)
-	if finders := s.signed.unfitReporters(); unconfirmed && s.Outcome != unknownOutcome && 2*len(finders) >= len(s.members) {
+	finders := s.signed.unfitReporters()
+	if unconfirmed && s.Outcome != unknownOutcome && 2*len(finders) >= len(s.members) {
 		s.Outcome = unknownOutcome
 		s.refute(fmt.Sprintf("records are missing: %s have signed that the messages of a round do not fit "+
 			"together, and the log does not lead there", human.List(finders)))
@@ -54,22 +55,23 @@ func (s *Session) judge(e *replayEnd, now time.Time) {
 	for _, f := range s.Findings {
 		if f.Serious && (s.Holds || s.Unfinished) {
 			s.refute(f.where() + " " + f.Text)
-			if f.unsigned { // the replay mistook a lost head for an absent member
+			if f.unsigned { // a head was lost from the file, so the replay wrongly took its sender for absent
 				s.Outcome = unknownOutcome
 			}
 		}
 	}
 }
 
-// refute marks the session as failing verification, regardless of any later records.
+// refute marks the session as having failed verification, rather than as verified or unfinished.
 func (s *Session) refute(problem string) {
 	s.Holds, s.Unfinished = false, false
 	s.Problem = problem
 }
 
-// membersPastEnd returns the members that signed a round that is unreachable if the session ended
-// where the replay did. In a key generation and in protocol 6, an honest member may be one round
-// ahead, having read the withheld parts before another member aborted.
+// membersPastEnd returns the members that signed a round after the one in which the replay stopped.
+// Key generations and protocol 6 are allowed one extra round. They withhold some parts until all
+// heads are on the log, and an honest member may have read those parts and advanced before another
+// member aborted.
 func (s *Session) membersPastEnd() []string {
 	last := s.status.Round
 	if s.Protocol == schema.Keygen || s.manifest.OwnKey() {
@@ -102,9 +104,10 @@ func (s *Session) setAborted(where string) {
 	}
 }
 
-// abortersAt returns the members that aborted where the replay stopped. An abort signs the
-// transcript hash from the start of its round, which may be the log's last round or the previous
-// one. Aborts in round 0 always match, since there is no transcript yet.
+// abortersAt returns the members that aborted where the replay stopped; history is the transcript
+// hash at that point. An abort signs the transcript hash from the start of its sender's round,
+// which may be the last replayed round or the one before. Aborts in round 0 are always included,
+// since there is no transcript yet.
 func (s *Session) abortersAt(history [32]byte) (members []string) {
 	known := slices.Concat([][32]byte{history},
 		s.signed.transcripts[s.status.Round], s.signed.transcripts[s.status.Round-1])
@@ -123,7 +126,7 @@ func (s *Session) judgeFailure(where string, failure error, history [32]byte) {
 	s.Outcome = fmt.Sprintf("no result: %v", failure)
 	s.aborters = s.abortersAt(history)
 	switch {
-	case errors.Is(failure, party.ErrSplit): // also matches if a split contributed to too few members remaining
+	case errors.Is(failure, party.ErrSplit): // includes too few members remaining after some were dropped for ErrSplit
 		s.Outcome = unknownOutcome
 		s.Problem = fmt.Sprintf("in %s records are missing, or the members have seen different logs, "+
 			"or one has signed what it had not read", where)

@@ -15,9 +15,9 @@ import (
 	"riskprop/party/session"
 )
 
-// rematch replays the matching of the member's edges with other banks and returns the result. Those
-// edges must be unchanged since the session. own is the member's first message to itself,
-// recomputed from its current data.
+// rematch replays the rounds in which the member matched its edges with the other banks, and
+// returns the matching. The edges must be unchanged since the session. The own parameter is the
+// member's first-round message to itself, recomputed from its current data.
 func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description, key *keygen.Done, l *ledger.Ledger,
 	own []byte) (m ledger.Matching, err error) {
 	keys, err := b.sessionKeys(s, [32]byte{})
@@ -35,16 +35,16 @@ func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description,
 		return m, err
 	}
 	err = session.Reach(ctx, log, machine, func(party.Plan) (matched bool) {
-		// The neighbourhood method requires protocol 5 or later, so the session has an accept
-		// round.
+		// Unaccepted returns the matching once the machine reaches the "accept" round. That round
+		// exists from protocol 5 on, which the neighbourhood method requires.
 		m, matched = propagate.Unaccepted(machine)
 		return matched
 	})
 	return m, err
 }
 
-// patchedRound wraps the first round of a propagation, replacing the member's message to itself
-// with own.
+// patchedRound wraps the first round of a propagation. It substitutes the field named own for the
+// message that the member sent to itself.
 type patchedRound struct {
 	party.Round
 	own []byte
@@ -55,10 +55,10 @@ func (r patchedRound) Next(in party.Inbox) (party.Round, error) {
 	return r.Round.Next(in)
 }
 
-// scaledDifference describes how the accounts in l differ from recorded, the session's initial
-// values. The neighbourhood method divides each score by the square root of the account's degree
-// (PROTOCOL.md, section 3.7), so a changed score is indistinguishable from a changed degree, and
-// undetectable if the degree is 0.
+// scaledDifference describes how the accounts in l differ from the initial values recorded in a
+// session that used the neighbourhood method. That method divides each score by the square root of
+// the account's degree (PROTOCOL.md, section 3.7). A changed score is therefore indistinguishable
+// from a changed degree, and undetectable if the degree is 0.
 func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, recorded []*big.Int, bits int) (string, error) {
 	degrees := make(map[string]fixed.Amount)
 	for arc := range l.Arcs(m) {

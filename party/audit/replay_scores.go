@@ -79,8 +79,8 @@ func isResaved(f ledger.File) bool {
 	return false
 }
 
-// openScores returns a reader for the same header and rows as [ledger.EachScore], plus any rows of
-// totals.
+// openScores opens the scores file f as a table. Unlike [ledger.EachScore], the reader does not
+// skip rows of totals.
 func openScores(f ledger.File) (*tabular.Reader, error) {
 	rows, err := openTable(f, analysis.Columns()[:3]...)
 	if err == nil {
@@ -89,7 +89,8 @@ func openScores(f ledger.File) (*tabular.Reader, error) {
 	return rows, err
 }
 
-// openTable opens f as a table with the given columns. Its values are validated elsewhere.
+// openTable opens f as a table whose header has the given columns. Cell values are validated
+// elsewhere.
 func openTable(f ledger.Input, columns ...string) (*tabular.Reader, error) {
 	name, content := f.Open()
 	rows, err := tabular.NewReader(name, content, tabular.Options{IsHeader: tabular.HasColumns(columns...)})
@@ -153,9 +154,9 @@ func hasScorePrecision(x float64) bool {
 	return err == nil && short == x
 }
 
-// reasonsDifference compares the derived columns of f, such as rank, with accounts and describes
-// the first mismatch, or returns "". These columns are optional, and the scores must already be
-// verified. others lists the columns that riskprop does not write.
+// reasonsDifference compares the optional derived columns of f, such as rank, with accounts. It
+// returns a description of the first mismatch or, if there is none, the names of any columns that
+// riskprop does not write. The caller must already have verified the scores.
 func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference string, others []string) {
 	expected := make(map[string]analysis.Account, len(accounts))
 	for _, a := range accounts {

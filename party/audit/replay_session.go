@@ -27,7 +27,7 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 		return nil, err
 	}
 	if a.bank == nil || !a.bank.covers(described.Session) || (!one.Holds && !one.Unfinished) {
-		return one, nil // replaying a member on an incomplete log would blame the wrong party
+		return one, nil // replaying a member on a log that failed verification could blame it wrongly
 	}
 	return one, a.bank.replay(ctx, s, one, described)
 }
@@ -40,7 +40,7 @@ func newSession(s *session.Description) *Session {
 	one.manifest = s.Propagate
 	one.setCeilings(nil)
 	for _, field := range s.Fields() {
-		if field.Name == "open_share" && s.Propagate.AlertShare > 0 { // its value "all" would mislead
+		if field.Name == "open_share" && s.Propagate.AlertShare > 0 { // "all" would mislead: only alerts are opened
 			continue
 		}
 		if field.Name == "deadline" && s.Deadline() != 0 {

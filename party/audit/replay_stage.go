@@ -10,7 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// Stage summarizes a round or consecutive rounds of the same kind, such as the key search.
+// Stage summarizes one round, or consecutive rounds of the same kind, such as the search for a
+// modulus during key generation.
 type Stage struct {
 	Phase       string
 	First, Last int    // first and last round numbers
@@ -36,8 +37,9 @@ func (s *Stage) continuesWith(plan party.Plan) bool {
 	return plan.Phase == s.Phase && plan.About.Summary == s.Summary
 }
 
-// extend adds a round to the stage. Round names with different prefixes occur together only in the
-// key search.
+// extend adds a round to the stage. If all its rounds have the same name prefix, the stage is named
+// "prefix.*". Otherwise it is named "search", since only the search for the key's modulus mixes
+// prefixes.
 func (s *Stage) extend(round int, name string) {
 	s.Last = round
 	kind, _, _ := strings.Cut(name, ".")

@@ -43,8 +43,9 @@ func (s *Session) timeline() {
 	}
 }
 
-// joinAborts moves aborts into the round they ended, which is last. The log stores an abort under
-// the following round if its sender had already sent its messages.
+// joinAborts merges later rounds that contain an abort into the round in which the session ended,
+// whose number is given by last. The log stores an abort under a later round number if its sender
+// had already sent its messages.
 func joinAborts(rounds []session.Round, last int) []session.Round {
 	list := []session.Round{}
 	for _, r := range rounds {
@@ -77,8 +78,8 @@ func (s *Session) waits(i int) []Wait {
 	return waitsOf(r, missing, s.signed.lastVoteTime(r.Round, next))
 }
 
-// lastVoteTime returns the time of the latest vote numbered strictly between round and next, or
-// zero if there is none.
+// lastVoteTime returns the time of the latest vote v with round < v.number < next, or the zero time
+// if there is none.
 func (s *signed) lastVoteTime(round, next int) time.Time {
 	var last time.Time
 	for _, v := range s.votes {
@@ -89,9 +90,10 @@ func (s *signed) lastVoteTime(round, next int) time.Time {
 	return last
 }
 
-// waitsOf returns the delays in round r. Each missing member is charged the time from the last head
-// until the abort or vote. If none is missing, the last sender is charged the time since the
-// previous head. decided is the time of the vote, if any.
+// waitsOf returns the members that delayed round r, and by how long. For a missing member, the
+// delay runs from the last head to the abort or vote that ended the round. If nobody is missing,
+// the gap between the last two heads is attributed to the last sender. The decided parameter is the
+// time of the last vote, or zero.
 func waitsOf(r session.Round, missing []string, decided time.Time) []Wait {
 	var waits []Wait
 	var before, last time.Time // times of the last two heads

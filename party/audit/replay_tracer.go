@@ -15,11 +15,11 @@ import (
 	"riskprop/schema"
 )
 
-// tracer observes a session's replay, collecting stage totals and passing each record to a view. It
-// neither verifies nor retains records.
+// tracer observes a session's replay, collecting the totals for each [Stage] and passing each
+// record to a [View]. It does not decide whether records are valid, and does not retain them.
 type tracer struct {
 	ctx     context.Context
-	view    View // optional; set to nil after a missing or altered sealed part
+	view    View // may be nil; cleared once it has shown a missing or altered sealed part
 	source  *source
 	session *session.Description
 	machine *party.Machine
@@ -54,7 +54,8 @@ func (t *tracer) track(log bus.Log, machine *party.Machine, partTimeout time.Dur
 
 func (t *tracer) stage() *Stage { return &t.stages[len(t.stages)-1] }
 
-// applied is called after each record is passed to the machine, with the resulting error.
+// applied updates the stage totals and the view after a record has been passed to the machine. err
+// is the error that the record caused, if any.
 func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
 	t.last = max(t.last, record.Seq)
 	if t.stage().Last < t.round {
@@ -125,8 +126,9 @@ func (t *tracer) event(kind, subject string) Event {
 	return e.withSubject(subject)
 }
 
-// showListed shows the parts that head lists but an auditor's machine never reads. It stops the
-// view at the first sealed part that is missing or altered in an exported file.
+// showListed sends the view an event for each part that head lists but the auditor's machine does
+// not read. If a sealed part is missing or altered in an exported file, it shows the fault and
+// detaches the view.
 func (t *tracer) showListed(head schema.Event, accepted bool) {
 	for slot, ref := range head.Listed() {
 		if slot.To == schema.All && accepted {
@@ -172,8 +174,8 @@ func (t *tracer) describe(record bus.Record, event schema.Event) Event {
 	return e
 }
 
-// addManifest replaces the raw values in part, a first-round broadcast, with member's manifest if
-// that is valid.
+// addManifest replaces the raw values in part, a first-round broadcast, with the fields of the
+// manifest that member signed. It does nothing if the manifest is unreadable or invalid.
 func (t *tracer) addManifest(part *DecodedPart, member string) {
 	signed, err := session.SignedBy(t.ctx, t.source.log, t.session.Session, member)
 	if err != nil {
@@ -188,8 +190,8 @@ func (t *tracer) addManifest(part *DecodedPart, member string) {
 	}
 }
 
-// show sends e to the view, noting any members that left because of it. If err is fatal, show marks
-// the record at fault, which is not necessarily e.
+// show sends e to the view, with a note about any members that left the session because of the
+// record. If err ends the session, show marks the record at fault, which is not necessarily e.
 func (t *tracer) show(e Event, err error, left []error) {
 	var reasons []string
 	for _, reason := range left {
@@ -215,7 +217,7 @@ func (t *tracer) show(e Event, err error, left []error) {
 	case concernsAll(err):
 		t.view.Event(e)
 		t.mark(t.event(kindFault, ""), err.Error())
-	case errors.Is(err, party.ErrSplit) && t.plan.Majority: // a head may be missing because its bank is absent
+	case errors.Is(err, party.ErrSplit) && t.plan.Majority: // not marked as a fault: this round tolerates missing heads
 		t.view.Event(e)
 	case errors.Is(err, party.ErrSplit) && t.markMissingHeads(e):
 	default:
@@ -230,7 +232,8 @@ func concernsAll(err error) bool {
 }
 
 // markMissingHeads marks the current round's missing heads as faults if e belongs to a later round,
-// since e's sender probably read them. It reports whether it marked any.
+// and reports whether it marked any. The sender of e probably read those heads before advancing, so
+// they should be on the log.
 func (t *tracer) markMissingHeads(e Event) (found bool) {
 	slot, err := schema.ParseSubject(e.Subject)
 	if err != nil || slot.Round <= t.round {

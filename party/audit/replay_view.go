@@ -25,7 +25,7 @@ type Event struct {
 	Session  string `json:"session"`
 	Protocol string `json:"protocol"`
 	Phase    string `json:"phase"`
-	Round    int    `json:"round"` // the machine's round, which differs from the number in a vote's subject
+	Round    int    `json:"round"` // the state machine's round; may differ from the round in Subject
 	Name     string `json:"name"`  // round name
 	Purpose  string `json:"-"`     // purpose of the round
 
@@ -46,7 +46,7 @@ type Event struct {
 
 	Note      string      `json:"note,omitempty"`      // why the record was ignored or a member left
 	Fault     string      `json:"fault,omitempty"`     // why the session cannot continue or fails verification
-	Completes bool        `json:"completes,omitempty"` // the record completed its round; State describes the next
+	Completes bool        `json:"completes,omitempty"` // the record completed its round, so State is for the next round
 	State     party.State `json:"state"`
 }
 
