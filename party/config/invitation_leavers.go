@@ -8,11 +8,11 @@ import (
 	"riskprop/party/dates"
 )
 
-// Leaver is a bank that is missing from the latest consortium but is a member for a month that can
-// still run.
+// Leaver is a bank that has left the consortium but is still a member for an earlier month that can
+// run.
 type Leaver struct {
 	Public           // the bank's newest public file
-	Until  time.Time // when the bank's last open month closes
+	Until  time.Time // when the last of the months in which the bank is a member can no longer run
 }
 
 // Leavers returns the banks that are not in [Invitation.Consortium] but still need a login for an
@@ -50,9 +50,9 @@ func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 	return leavers
 }
 
-// newestEntry returns the public file most recently assigned to the named party. This is not always
-// the last one listed: after the party is removed from the months that use its new login, an
-// edition may restate an earlier month with the old, leaked login.
+// newestEntry returns the public file most recently assigned to the named party, or the zero value.
+// This is not always the last one listed. If the party replaces a leaked login and then leaves, a
+// later edition may list the leaked login again when it copies an earlier month's roster.
 func (v *Invitation) newestEntry(name string) (newest Public) {
 	var since string
 	for i, s := range v.sections {

@@ -21,11 +21,12 @@ const (
 	yearlyLog  = "-YEAR"
 )
 
-// firstPeriod is the earliest start for periodic logs. It bounds the number of logs in an
-// invitation.
+// firstPeriod is the earliest month in which monthly or yearly logs may start. It bounds the number
+// of logs in an invitation.
 const firstPeriod = "2000-01"
 
-// expandLog replaces a -MONTH or -YEAR suffix in name with month or its year.
+// expandLog replaces the MONTH or YEAR suffix of a log name with the given month or its year. For
+// example, RISK-YEAR becomes RISK-2026.
 func expandLog(name, month string) string {
 	if prefix, found := strings.CutSuffix(name, monthlyLog); found {
 		return prefix + "-" + month
@@ -62,12 +63,15 @@ func (s *section) parseLog(source string) error {
 	return m.verdict(nil)
 }
 
-// logSections moves a.Log into a log section that takes effect in month from. The log instead stays
-// in the servers section, which applies to all months, if:
+// logSections returns a log section that switches to a.Log starting at the month given by from, and
+// clears a.Log so that the servers section keeps its log name. For a new invitation, it sets a.Log
+// to the name of the first log instead.
 //
-//   - it is the consortium's first log,
-//   - the invitation is version 1, or
-//   - it is not periodic, a.From is empty and no log section exists, as in release 0.3.0.
+// It returns no section if a.Log is empty or is a fixed name that those months already use. A fixed
+// name, one without MONTH or YEAR, is left in a.Log and so applies to all months if:
+//
+//   - the invitation is new or version 1, or
+//   - a.From is empty and no log section exists, as in release 0.3.0.
 func (v *Invitation) logSections(a *Amendment, from string) ([]txtar.File, error) {
 	name := a.Log
 	if v.versionAfter(*a) == 1 && isPeriodic(name) {
@@ -98,14 +102,14 @@ type Log struct {
 	Months
 	Members []string
 
-	// Replaced reports that later editions reassigned all of the log's months, so it may never have
-	// been created. Months and Members then hold their former values.
+	// Replaced reports that later editions moved all of this log's months to other logs, so this
+	// log may not exist. Months and Members then hold their values from before the move.
 	Replaced bool
 }
 
-// Logs returns the logs named by any edition, ordered by first month. Periodic logs are listed up
-// to the current period; if they start later, only the first is listed. It is exported for
-// riskprop's own commands.
+// Logs returns the logs named by any edition, ordered by first month. A series of monthly or yearly
+// logs is listed up to the current log; if the series starts in the future, only its first log is
+// listed. Logs is exported for riskprop's own commands.
 func (v *Invitation) Logs(now time.Time) []Log {
 	logs := v.assignedLogs(now)
 	for i, s := range slices.Backward(v.sections) {
@@ -147,8 +151,8 @@ func (v *Invitation) assignedLogs(now time.Time) (logs []Log) {
 	return logs
 }
 
-// periods splits span into one range per log that name expands to, stopping once the month current
-// is reached.
+// periods splits span into ranges of months that share a log, given a log name that may end in
+// -MONTH or -YEAR. It omits ranges that start after the current month, but returns at least one.
 func periods(name string, span Months, current string) (list []Months) {
 	if !isPeriodic(name) {
 		return []Months{span}
@@ -213,8 +217,8 @@ func (p *Party) OnLog(name string) *Party {
 // It is exported for riskprop's own commands.
 func (p *Party) HeadsFile(log string) string { return p.Store().HeadsFile(log) }
 
-// HasHeads reports whether [Party.HeadsFile] exists. For the operator, this means that the log has
-// been or is about to be deleted. It is exported for riskprop's own commands.
+// HasHeads reports whether [Party.HeadsFile] exists. If the operator has this file, the log has
+// been or is about to be deleted. HasHeads is exported for riskprop's own commands.
 func (p *Party) HasHeads(log string) (bool, error) {
 	_, err := os.Stat(p.HeadsFile(log))
 	if errors.Is(err, fs.ErrNotExist) {

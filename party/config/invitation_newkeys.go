@@ -11,9 +11,9 @@ import (
 	"riskprop/party/dates"
 )
 
-// WithKeys returns the invitation with p replacing that party's public file in every month that
-// lists it, starting at from (by default the current month). Other terms are unchanged. It is
-// exported for riskprop's own commands.
+// WithKeys returns a copy of v in which p replaces the public file of the party with the same name
+// and role. The change starts at the month given by from (by default the current one), and leaves
+// other terms unchanged. WithKeys is exported for riskprop's own commands.
 func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 	from = cmp.Or(from, dates.Month(time.Now()))
 	if !IsMonth(from) {

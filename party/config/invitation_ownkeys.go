@@ -18,12 +18,13 @@ func (r Review) checkKeys(v *Invitation) error {
 	return cmp.Or(r.checkEditions(v), r.checkMonths(v))
 }
 
-// checkEditions rejects keys that are listed under the party's name but never belonged to it. It
-// checks even editions that apply to no month, since audits trust every roster in an invitation.
+// checkEditions returns an error if v lists keys under the party's name that the party does not
+// recognize. It checks even editions that apply to no month, since audits trust every roster in an
+// invitation.
 //
-// On a first join, the party may have lost all record of an earlier identity. Unknown keys are
-// therefore allowed if they appear only before its current keys; checkMonths restricts them to past
-// months.
+// A party that joins for the first time may have lost all record of an earlier identity. In that
+// case, unknown keys are allowed if they satisfy mayPrecede and appear only before the party's
+// current keys. checkMonths restricts such keys to past months.
 func (r Review) checkEditions(v *Invitation) error {
 	own := append([]Public{r.Self}, r.Former...)
 	mayBeLost := r.Accepted == nil
@@ -55,8 +56,9 @@ func mayPrecede(old, next Public) bool {
 	return old.NKey != next.NKey && (old.Sign == next.Sign) == (old.Seal == next.Seal)
 }
 
-// checkMonths returns an error if v extends the party's replaced, possibly compromised keys to more
-// months. On a first join, it rejects unknown keys in any month that has not ended.
+// checkMonths returns an error if v assigns the party's old, possibly compromised keys to
+// additional months. On a first join, it rejects unknown keys in any month that has not ended. Keys
+// in r.Former are exempt.
 func (r Review) checkMonths(v *Invitation) error {
 	name := r.Self.Name
 	for _, span := range v.spans() {
@@ -80,8 +82,9 @@ func (r Review) checkMonths(v *Invitation) error {
 	return nil
 }
 
-// ownKeys warns if the party is listed with keys other than its current ones, except in past months
-// for which it has already accepted them.
+// ownKeys warns if the party is listed with signing or sealing keys other than its current ones,
+// unless the months are past and their entry is unchanged. On a first join, it also warns of any
+// identity that is neither c.Self nor in c.Former.
 func (c *comparison) ownKeys() {
 	name := c.Self.Name
 	listed, _ := c.after.find(name)
@@ -119,7 +122,8 @@ func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
 	return warnings
 }
 
-// listed returns the distinct identities in all editions and earlier rosters.
+// listed returns the distinct identities in all of v's rosters, including rosters that predate the
+// invitation.
 func (v *Invitation) listed() (all []Public) {
 	for _, s := range v.sections {
 		if s.consortium == nil {
@@ -144,9 +148,9 @@ func (v *Invitation) unused() []Public {
 	return all
 }
 
-// OtherKeys returns the months in which self.Name is listed with signing or sealing keys that
-// differ from self's. unused reports whether v also lists such keys that no month uses. It is
-// exported for riskprop's own commands.
+// OtherKeys returns the months in which self.Name is listed with signing or sealing keys other than
+// those in self. The boolean reports whether v also lists such keys that apply to no month.
+// OtherKeys is exported for riskprop's own commands.
 func (v *Invitation) OtherKeys(self Public) (months []Months, unused bool) {
 	for _, span := range v.spans() {
 		listed, found := v.terms(span.From).find(self.Name)

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	repeatDays  = 20 // minimum whole days until a repeat's deadline, as in the shipped templates
+	repeatDays  = 20 // minimum days allowed for repeating a month; matches the deadline in configs/monthly.yaml
 	repeatYears = 10 // maximum age of a repeated month; anything older is assumed to be a typo
 )
 
@@ -72,15 +72,15 @@ func (v *Invitation) repeatableMonth(text string, now time.Time) (string, error)
 	return month, nil
 }
 
-// restate returns editions that restore the given sections to their contents in v, from month first
-// onwards.
+// restate returns editions that reset the given sections to their contents in v. The parameter
+// first is the earliest month to reset.
 func (v *Invitation) restate(first string, sections []txtar.File) (editions []txtar.File) {
 	later := slices.DeleteFunc(slices.Clone(v.months), func(month string) bool { return month <= first })
 	for _, month := range slices.Insert(slices.Compact(later), 0, first) {
 		edition := []txtar.File{{Name: fromPrefix + month}}
 		for _, f := range sections {
 			s, found := v.terms(month)[f.Name]
-			if !found { // only the codes are optional
+			if !found { // the bank codes are the only one of these sections that can be missing
 				s.data = fmt.Appendf(nil, "version: %d\n", fileVersion)
 			}
 			if month == first || s.from == month {
@@ -110,7 +110,7 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 	}
 	name := current.Session.ID
 	number, limit := 1, current.MaxRuns
-	for id, r := range v.repeats(month) { // include undone repeats, since they may have run
+	for id, r := range v.repeats(month) { // include cancelled repeats, since they may already have run
 		if id == current.Session.ID {
 			name = r.baseID
 		}
@@ -120,7 +120,8 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 	settings := map[string]string{
 		"session":  quoted(fmt.Sprintf("%s-%d", strings.ReplaceAll(name, month, monthPlaceholder), number+1)),
 		"max_runs": strconv.Itoa(cmp.Or(limit, number) + 1),
-		"start_by": "", // wait for all banks: runs with and without one would reveal its contribution
+		// Wait for all banks. Comparing runs with and without a bank would reveal its contribution.
+		"start_by": "",
 	}
 	due := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, repeatDays+1)
 	if !next.Deadline.IsZero() && next.Deadline.Before(due) {
@@ -154,8 +155,8 @@ func withSettings(file string, data []byte, settings map[string]string) (text []
 	return text, nil
 }
 
-// repeatedRun describes a repeat, whose ID is that of an earlier session of the month plus a
-// numeric suffix.
+// repeatedRun describes a session that repeats a month. Its ID is that of an earlier session of the
+// month plus a numeric suffix.
 type repeatedRun struct {
 	baseID  string
 	number  int
@@ -172,12 +173,14 @@ func (v *Invitation) repeats(month string) map[string]repeatedRun {
 		if template.name != sessionSection || template.from > month {
 			continue
 		}
-		if template.from < month { // parsing every template for every month would take quadratic time
+		// A repeat's edition starts in the repeated month, so only the ID of this template is
+		// needed. Parsing every template for every month would take quadratic time.
+		if template.from < month {
 			earlier[strings.ReplaceAll(template.session, monthPlaceholder, month)] = true
 			continue
 		}
 		s, err := parseMonthly(template.name, template.data, month)
-		if err != nil { // the month is out of range
+		if err != nil { // the template is invalid for this month
 			continue
 		}
 		if found := numberedID.FindStringSubmatch(s.ID); found != nil && earlier[found[1]] {

@@ -64,9 +64,9 @@ type MonthlyThreshold struct {
 	Members   []string `json:"members"`
 }
 
-// Thresholds returns the members and the threshold of all months, in order. A template's threshold
-// overrides the consortium's.
-// It is exported for riskprop's own commands.
+// Thresholds returns the members and threshold for each range of months, oldest first. A threshold
+// in the session template overrides the one in the consortium file. Thresholds is exported for
+// riskprop's own commands.
 func (v *Invitation) Thresholds() []MonthlyThreshold {
 	spans, all := bySpan(v, func(t terms) MonthlyThreshold {
 		return MonthlyThreshold{Threshold: int(t.manifest().Threshold), Members: t.consortium().roster.Names()}
@@ -110,11 +110,12 @@ type TermWarning struct {
 }
 
 // Check returns an error unless v extends the accepted invitation and lists only the party's own
-// keys under its name. It warns where a month's terms protect a bank less than that month's
-// accepted terms.
+// keys under its name. It returns warnings for terms that are weak, or that protect a bank less
+// than the terms already accepted for the same month.
 //
 // A month that is new to the party is compared with the nearest earlier accepted month, or else
-// with the party's first month. On a first join, every month is compared with the party's first.
+// with the first month that lists the party. On a first join, that first month is the baseline for
+// all months.
 func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 	if err := v.checkExtends(r.Accepted); err != nil {
 		return nil, err
@@ -142,7 +143,7 @@ func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 	return append(mergeWarnings(warnings), r.unusedKeys(v)...), nil
 }
 
-// firstTerms returns the terms of a party's first month, or nil.
+// firstTerms returns the terms of the first month that lists the named party, or nil.
 func (v *Invitation) firstTerms(name string) terms {
 	for _, span := range v.spans() {
 		if t := v.terms(span.From); t.lists(name) {
@@ -155,7 +156,7 @@ func (v *Invitation) firstTerms(name string) terms {
 // mergeWarnings merges identical warnings for adjacent ranges of months.
 func mergeWarnings(warnings []TermWarning) []TermWarning {
 	merged := []TermWarning{}
-	latest := make(map[string]int) // index in merged, by detail
+	latest := make(map[string]int) // maps a Detail text to its last index in merged
 	for _, w := range warnings {
 		if i, found := latest[w.Detail]; found && merged[i].adjoins(w.Months) {
 			merged[i].Until = w.Until

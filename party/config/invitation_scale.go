@@ -25,9 +25,10 @@ func (m *mapping) meanScore(s *Session) {
 	m.check("mean_score", CheckMeanScore(s.MeanScore))
 }
 
-// ScaleWarnings warns if the initial scores in l do not average roughly s.MeanScore. A sent score
-// of 1 is treated as a reported account whose original score is unknown. It is exported for
-// riskprop's own commands.
+// ScaleWarnings warns if s.MeanScore is set and the initial scores that l sends to other banks do
+// not have roughly that mean. A score of 1 is assumed to mark a reported account, whose scaled
+// score could have been anything from 0 to 1. ScaleWarnings is exported for riskprop's own
+// commands.
 func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 	var sum, reported float64
 	for _, a := range l.Accounts {

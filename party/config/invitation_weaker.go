@@ -44,7 +44,7 @@ func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 		"method":    {b.Neighbourhood && !a.Neighbourhood, "the scores of payees leave the bank too"},
 		"grace":     {b.Grace < a.Grace, "the others proceed sooner without a slow bank"},
 
-		// These have their own checks, in the methods repetition, deadline, members and ceilings.
+		// The methods repetition, deadline, members and ceilings check these parameters.
 		"session": {}, "deadline": {}, "roster": {}, "max_accounts": {},
 		// These cannot change, because checkTemplate allows only one value for each.
 		"version": {}, "covers": {},
@@ -63,14 +63,17 @@ func without(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(item string) bool { return slices.Contains(other, item) })
 }
 
-// comparison detects weakened terms in a range of months to which the same sections apply.
+// comparison detects weakened terms in one range of months, within which the offered invitation's
+// terms do not change.
 type comparison struct {
 	Review
 	offered       *Invitation
 	span          Months
-	before, after terms // baseline and offered terms; before may come from another span
-	wasParty      bool  // Self is in the span's accepted terms or, on a first join, in any month so far
-	warnings      []TermWarning
+	before, after terms // baseline and offered terms; the baseline may be from other months
+	// wasParty reports whether the accepted invitation lists Self during span. On a first join, it
+	// reports whether the offered invitation lists Self in this or an earlier span.
+	wasParty bool
+	warnings []TermWarning
 
 	codeChanges map[[2]int][]string // cached bank code warnings, keyed by old and new edition
 }
@@ -155,8 +158,9 @@ func (c *monthComparison) weakKey(a, b schema.PropagateManifest, first bool) {
 
 func (r Review) expired(s *Session) bool { return !s.Deadline.IsZero() && r.Now.After(s.Deadline) }
 
-// deadline warns if the month's deadline is extended or the month reopens. Even adding a deadline
-// can open a month: without one, riskprop monthly treats an old export as historical data.
+// deadline warns if the month's deadline is extended or removed, or if a past month becomes able to
+// run. Adding a deadline can have that effect, because riskprop monthly treats an old month without
+// a deadline as history and does not run it.
 func (c *monthComparison) deadline() {
 	due := c.month < dates.LastMonth(c.Now) && c.next.Deadline.After(c.Now)
 	switch {
@@ -196,7 +200,8 @@ func (c *monthComparison) forgotten() {
 	}
 }
 
-// repeated warns if a repeat is added or undone. A repeated month is always the first of its span.
+// repeated warns if the offered invitation adds or cancels a repeat of a month. It checks only
+// c.span.From, because each repeat starts a new edition and therefore a new span.
 func (c *comparison) repeated() {
 	month := c.span.From
 	switch before, after := c.Accepted.repeatedAs(month), c.offered.repeatedAs(month); {
@@ -273,7 +278,8 @@ func codeChanges(before, after map[string]string) (changes []string) {
 			continue
 		case old != "" && name != "":
 			change = "pass from " + old + " to " + name + gains
-		case len(SplitCodes(map[string]string{code: name})) > 1: // multi-code key; each code is reported separately
+		// Skip a key that lists several codes, since each code is reported separately.
+		case len(SplitCodes(map[string]string{code: name})) > 1:
 			continue
 		case old == "":
 			change = "are added for " + name + gains

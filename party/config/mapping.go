@@ -23,21 +23,21 @@ type Map struct {
 	Decimal   rune            // decimal separator; 0 to detect it
 	Encoding  string          // character encoding; empty to detect it
 	Sheet     string          // worksheet name; empty selects the sheet with the mapped columns
-	Header    *bool           // whether tables mapped by position have a header row; nil to detect it
+	Header    *bool           // whether there is a header row, if columns are given by position; nil to detect it
 	Missing   map[string]bool // extra upper-case values that mean "no account" or "no bank"
 
 	Transactions TransactionColumns
 	Accounts     AccountColumns
 
 	Negative        Negative
-	Debits, Credits map[string]bool // upper-case values of the direction column; nil for the defaults
+	Debits, Credits map[string]bool // extra upper-case values that mark debits and credits in the direction column
 	Only, Skip      []Condition     // a row is included if it matches all of Only and none of Skip
 	Reversals       []Condition     // a row that matches any of these reverses a payment
 
 	Time  Time
 	Rates map[string]Rate // exchange rates by currency; nil for a single currency
 
-	Banks      map[string]string // maps bank codes in the tables to consortium names
+	Banks      map[string]string // maps bank codes in the tables to member names
 	StripZeros bool              // ignore leading zeros in bank codes, so 010 equals 10
 
 	CashIn, CashOut map[string]bool // upper-case transaction kinds for cash deposits and withdrawals
@@ -51,7 +51,7 @@ type Map struct {
 	Sources      []Source // additional transaction layouts; if set, Transactions may be zero
 	AccountFiles []string // path patterns of the account tables, as in Source.Files
 
-	Dismiss []string // table-shape warnings to suppress, such as change-feeds
+	Dismiss []string // warnings about a table's structure to suppress, such as "change-feeds"
 }
 
 // OutsideBank stands in for a bank that an export does not name. No member can have this name.
@@ -61,8 +61,8 @@ const OutsideBank = "(outside)"
 type TransactionColumns struct {
 	Source, SourceBank, Destination, DestinationBank, Amount, Currency, Time, Kind, Label string
 
-	// Columns of an account statement. Source and Destination may replace Counterparty and
-	// CounterpartyBank.
+	// Columns of an account statement. A statement that names the payer and payee sets Source and
+	// Destination instead of Counterparty and CounterpartyBank.
 	Account, Counterparty, CounterpartyBank string
 	Debit, Credit                           string // separate amount columns, used instead of Amount
 	Direction                               string // marks Amount as a debit or a credit
@@ -132,7 +132,8 @@ func ParseMap(file string, data []byte) (*Map, error) {
 		}
 	}
 	m.mapSources(described)
-	if described.Accounts.Bank != "" && !described.hasColumn(func(c TransactionColumns) string { return c.SourceBank }) {
+	if described.Accounts.Bank != "" &&
+		!described.hasColumn(func(c TransactionColumns) string { return c.SourceBank }) {
 		m.refuse("accounts", "remove the column bank, since the transactions name no banks")
 	}
 	m.mapTime(described)
@@ -146,7 +147,8 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	return described, nil
 }
 
-// dismissed reads the optional "dismiss" field, which lists the table-shape warnings to suppress.
+// dismissed reads the optional "dismiss" field, which lists warnings about table structure to
+// suppress.
 func (m *mapping) dismissed() []string {
 	if !m.has("dismiss") {
 		return nil
@@ -173,7 +175,8 @@ func (m *mapping) mapFormat(described *Map) {
 	if m.has("header") {
 		described.Header = new(m.choice("header", "true", "false") == "true")
 	}
-	if text, _ := scalarText(m.fields["delimiter"]); text == "\x01" { // choice would reject this unprintable character
+	// Handle this delimiter separately, because m.choice rejects unprintable characters.
+	if text, _ := scalarText(m.fields["delimiter"]); text == "\x01" {
 		described.Delimiter = 1
 	} else if m.has("delimiter") {
 		delimiters := map[string]rune{",": ',', ";": ';', "|": '|', "~": '~', "tab": '\t', `\x01`: 1}
@@ -222,7 +225,9 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		t.forbid("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
 		c.Account = t.text("account")
-		if t.has("counterparty_bank") { // counterparty is otherwise optional: cash and card tables have none
+		// The counterparty column is optional unless its bank is mapped, because cash and card
+		// tables have no counterparty.
+		if t.has("counterparty_bank") {
 			t.require("counterparty")
 		}
 		c.Counterparty, c.CounterpartyBank = t.textOr("counterparty", ""), t.textOr("counterparty_bank", "")

@@ -19,11 +19,11 @@ const (
 // Time describes the format of timestamps and their grouping into periods. The zero value means a
 // single period.
 type Time struct {
-	Layout string        // date format such as DD.MM.YYYY, "unix" or "serial"; empty for plain numbers
-	Unit   time.Duration // unit of numeric times; 0 if they are period numbers
+	Layout string        // date format such as DD.MM.YYYY, "unix" or "serial" (spreadsheet dates); else empty
+	Unit   time.Duration // a day or an hour if times are day or hour numbers; otherwise 0
 	Days   int           // period length; 0 means a calendar month
-	// Start is the first day of period 0. If zero, it is the earliest day in the tables, or day 0
-	// if the tables cover a single bank and use numeric times.
+	// Start is the first day of period 0. If it is zero, period 0 starts on the day of the earliest
+	// included payment, or on day 0 if Unit is set and the tables belong to a single bank.
 	Start  time.Time
 	End    time.Time // last day to include; zero means no limit
 	Margin int       // days around a period used to match payments that banks booked on different days
@@ -136,8 +136,8 @@ func (m *mapping) mapZone(key string, t *Time) *time.Location {
 var layoutForm = regexp.MustCompile(
 	`^[hms:./ TZ-]*((?:(?:YYYY|YY|M{1,4}|DD?)[-/.,: ]*){3})(?:[HhmsSfAa:.,/ TZz+-]|MM|MI)*$`)
 
-// dateLayout returns the date part of a layout such as YYYY-MM-DD hh:mm. A time of day needs no
-// layout.
+// dateLayout returns the date part of a layout such as YYYY-MM-DD hh:mm. The rest is dropped
+// because times of day are parsed without a layout.
 func dateLayout(layout string) (string, error) {
 	if strings.Contains(layout, "yy") { // lower-case notation, as used by Java and spreadsheets
 		layout = strings.ToUpper(layout)

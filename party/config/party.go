@@ -27,7 +27,7 @@ type Party struct {
 	Passphrase    Passphrase // source of the passphrase for an encrypted identity and key shares
 	Consortium    string     // path of the consortium file or invitation
 	Servers       []string
-	Log           string   // log name; defaults to RISK, or to this month's log if the file names an invitation
+	Log           string   // log name; defaults to the invitation's log for the current month, or else RISK
 	JWT           string   // path of the party's JWT, if the servers require one
 	Creds         string   // path of a NATS provider's credentials (JWT and seed); replaces JWT
 	Proxy         Proxy    // proxy for connections to the servers
@@ -36,7 +36,7 @@ type Party struct {
 	Data          string   // folder with accounts.csv and transactions.csv, see DataDir; members only
 	Scores        string   // folder for the results; members only
 	Keys          string   // optional folder for imported key shares
-	State         string   // folder for watermarks; defaults to the identity file's folder
+	State         string   // folder for watermarks, locks and other state; defaults to the identity file's folder
 	Metrics       string   // optional host:port on which to serve metrics
 	MetricsFolder string   // optional folder for node_exporter metrics files
 	Workers       *Workers // nil if the party computes everything itself
@@ -45,7 +45,7 @@ type Party struct {
 	SharedAccount bool   // all parties share one NATS account
 	AllowNonTLS   bool   // permits unencrypted nats:// connections to remote servers
 
-	// Login methods other than JWT and Creds. At most one may be set.
+	// Alternatives to JWT and Creds. A party may configure at most one login method.
 	User, PasswordFile string
 	TokenFile          string
 	NKeyFile           string // file holding a NATS user seed
@@ -60,8 +60,8 @@ type Party struct {
 	// counterparties. It applies to newly started sessions that use the neighbourhood method.
 	HubLimit uint32
 
-	// literalMonths counts the occurrences of MONTH in Data that come from the configuration file's
-	// folder and so are not placeholders.
+	// literalMonths is the number of occurrences of "MONTH" in Data that are not placeholders,
+	// because they are part of the path of the configuration file's folder.
 	literalMonths int
 }
 
@@ -125,7 +125,8 @@ func ParseParty(file string, data []byte) (*Party, error) {
 			"exports", "mapping", "labels", "learn", "reports", "train_on", "experience", "alerts").monthly()
 	}
 	if p.Data != "" && !filepath.IsAbs(m.text("data")) {
-		p.literalMonths = strings.Count(p.Data, monthPlaceholder) - strings.Count(filepath.Clean(m.text("data")), monthPlaceholder)
+		p.literalMonths = strings.Count(p.Data, monthPlaceholder) -
+			strings.Count(filepath.Clean(m.text("data")), monthPlaceholder)
 	}
 	if m.has("hub_limit") {
 		p.HubLimit = uint32(m.count("hub_limit", math.MaxUint32))
@@ -247,7 +248,7 @@ func checkServer(text string) error {
 	return errors.New(form)
 }
 
-// isWebSocket reports whether the address server has the wss scheme.
+// isWebSocket reports whether a server address has the wss scheme.
 func isWebSocket(server string) bool { return strings.HasPrefix(strings.ToLower(server), "wss:") }
 
 // hostAndOptionalPort reports whether u has a host and its port, if any, is valid.

@@ -15,8 +15,8 @@ func (p *Party) Store() store.Bank {
 	return store.Bank{Name: p.Name, Data: p.Data, LiteralMonths: p.literalMonths, Scores: p.Scores, State: p.State}
 }
 
-// Month returns m.Covers if that is a month, and otherwise the month in the session ID. It returns
-// "" if the ID contains no month or several.
+// Month returns m.Covers if that is a month. Otherwise it returns the month in the session ID, or
+// "" if the ID contains no month or conflicting ones.
 func Month(m schema.PropagateManifest) string { return string(store.MonthOf(m.Session, m.Covers)) }
 
 // IsMonth reports whether text is a month in YYYY-MM format.
@@ -59,7 +59,8 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 		return "", "", fmt.Errorf("the configuration of %s must set data and scores: "+
 			"use a member's configuration", p.Name)
 	}
-	if forgotten, _ := p.Forgotten(); forgotten.Has(named) { // a damaged record must not block access to results
+	// Ignore the error: a damaged list of forgotten months must not block access to results.
+	if forgotten, _ := p.Forgotten(); forgotten.Has(named) {
 		return "", "", fmt.Errorf("%s has deleted %s with riskprop forget: choose another month", p.Name, named)
 	}
 	files, m := p.Store(), store.Month(named)

@@ -16,12 +16,12 @@ type Monthly struct {
 	Learn       bool     // derive initial scores from a model trained on past reports
 	HideReports bool     // send the model's score instead of 1 for reported accounts
 	TrainOn     []string // additional labels that mark an account as reported
-	Experience  string   // optional folder of other banks' experience files
+	Experience  string   // optional folder of model summaries (experience files) shared by other banks
 
-	Alerts int // number of open alerts per report; 0 for the default
+	Alerts int // target number of open alerts per report; 0 for the default
 }
 
-// MaxAlerts limits the number of open alerts in a report, to keep it usable in a browser.
+// MaxAlerts is the largest valid Monthly.Alerts. It keeps a report usable in a browser.
 const MaxAlerts = 5000
 
 // monthly reads the "monthly" section of a party's configuration.

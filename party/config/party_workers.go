@@ -41,8 +41,8 @@ func checkWorkersServer(text string) error {
 	return nil
 }
 
-// workers reads the "workers" section. It rejects any server in logServers, the consortium's
-// servers, because jobs reveal the bank's data.
+// workers reads the "workers" section. Jobs reveal the bank's data, so it rejects any address that
+// is also one of the consortium's servers, which logServers lists.
 func (m *mapping) workers(logServers []string) *Workers {
 	w := &Workers{CA: m.pathOr("ca"), Credentials: m.path("credentials")}
 	w.Servers = m.texts("servers", maxServers, func(server string) error {

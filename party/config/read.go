@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// readFile reads a regular file or pipe of at most 64 KiB. If check is non-nil, the file must pass
-// it before being read.
+// readFile reads a regular file or pipe of at most 64 KiB. If check is non-nil, it is called first
+// and can reject the file.
 func readFile(path string, check func(os.FileInfo) error) ([]byte, error) {
 	return readUpTo(path, maxFile, check)
 }
@@ -44,7 +44,8 @@ func readUpTo(path string, limit int, check func(os.FileInfo) error) ([]byte, er
 }
 
 // CheckPrivate returns an error if the secret file at path is accessible to users other than its
-// owner. It does not read the file.
+// owner. A non-root process also accepts a group-readable file owned by root. Permissions are not
+// checked on Windows, and the file is not read.
 func CheckPrivate(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -101,8 +102,8 @@ func readAll(r io.Reader, limit int) ([]byte, error) {
 	}
 }
 
-// readJWT extracts the JWT from a file in nsc's format. It discards the rest of the file, because
-// the result is sent to the servers.
+// readJWT extracts the JWT from a file such as those written by the NATS tool nsc. The result is
+// sent to the servers, so it omits the rest of the file, which may be secret.
 func readJWT(path string) (string, error) {
 	data, err := readFile(path, nil)
 	if err != nil {

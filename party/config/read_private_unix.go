@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// checkPrivate returns an error if the file is accessible to users other than its owner.
+// checkPrivate returns an error if the file's permissions are too open for a secret; see checkMode.
 func checkPrivate(info os.FileInfo) error {
 	owner, known := info.Sys().(*syscall.Stat_t)
 	// macOS reports mode 0660 for anonymous pipes, although no other user can open them. Device

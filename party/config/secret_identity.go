@@ -26,7 +26,7 @@ import (
 type Identity struct {
 	Name   string
 	Role   Role
-	Access string    // extra input to the nkey derivation, so that the nkey can be rotated on its own
+	Access string    // extra input for deriving the NATS login key (nkey); changing it rotates only that key
 	seed   *[32]byte // shared between copies so that [Identity.Wipe] clears them all
 }
 
@@ -61,7 +61,7 @@ func (id *Identity) Renew() {
 }
 
 // checkSeed returns an error if the seed was wiped or never generated, since anyone can derive the
-// keys of a zero seed. It also fails if FIPS 140-only mode forbids a member's keys.
+// keys of a zero seed. It also fails for a member in FIPS 140-only mode, which forbids X25519.
 func (id *Identity) checkSeed() error {
 	if id.seed == nil || *id.seed == [32]byte{} {
 		return errors.New("the identity has no seed: it was wiped or never generated")
@@ -235,7 +235,8 @@ func CreateIdentity(path, name string, role Role, passphrase []byte) (Public, er
 // ReadIdentity reads an identity file, which must be accessible only to its owner. It calls
 // passphrase only if the file is encrypted, and wipes the passphrase after use.
 func ReadIdentity(path string, passphrase func() ([]byte, error)) (*Identity, error) {
-	// Catch a public file first, or the permission check might wrongly advise replacing the secret.
+	// Reject a public file given by mistake before the permission check reports it as an exposed
+	// secret.
 	if strings.HasSuffix(path, ".pub.yaml") {
 		return nil, fmt.Errorf("%s: this is a party's public file: use its identity.yaml instead", path)
 	}
