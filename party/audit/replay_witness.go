@@ -17,8 +17,8 @@ import (
 // witness wraps a log in order to replay a party. The party runs normally and recomputes its
 // messages, but its writes are compared with the log instead of being stored.
 //
-// In the first round, a differing part does not stop the replay immediately. The party's messages
-// to itself are collected, because they show which of its data changed.
+// In the first round, the replay continues after a part differs from the log. This lets the witness
+// collect the party's messages to itself, which show which of its input data changed.
 //
 // Votes and aborts depend on timing, so they are not compared.
 type witness struct {
@@ -30,7 +30,7 @@ type witness struct {
 	mu         sync.Mutex
 	records    int
 	bytes      int64
-	difference string       // first record that differs from the log
+	difference string       // description of the first record that differs from the log
 	missing    string       // subject of a part that the party signed but the log lost
 	own        []bus.Record // the party's first-round messages to itself
 }
@@ -61,8 +61,9 @@ func (w *witness) Tail(ctx context.Context, after uint64, filter string,
 	}, func() error { return errReplayed })
 }
 
-// mustSendBefore reports whether the party must recompute its messages before it receives r. A
-// keyless replay skips this in rounds decided by majority vote, which require the key share.
+// mustSendBefore reports whether r is the party's own head for the current round, which the party
+// must recompute before receiving it. If w.keyless is set, it returns false in rounds decided by
+// majority vote, because they require the key share.
 func (w *witness) mustSendBefore(r bus.Record) bool {
 	event, err := schema.Open(r.Subject, r.Data, w.machine.Session().Roster)
 	return err == nil && event.Slot.From == w.machine.Self() && event.Slot.Round == w.machine.Number() &&
@@ -70,9 +71,9 @@ func (w *witness) mustSendBefore(r bus.Record) bool {
 		!(w.keyless && w.machine.Majority())
 }
 
-// Get reads a record. A missing withheld part ends the replay, since it will never arrive. Unless
-// the party is waiting for other members, Get hides the party's own later heads so that no round is
-// skipped.
+// Get reads a record. It ends the replay if a withheld part (one published only after all the
+// round's heads) is missing, since that part will never arrive. Unless the party is waiting for
+// other members, Get hides the party's own heads of later rounds so that no round is skipped.
 func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	slot, invalid := schema.ParseSubject(subject)
 	if invalid == nil && slot.Part == schema.HeadPart && len(w.machine.Waiting()) == 0 &&
@@ -87,13 +88,15 @@ func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// isLost reports whether the party's head lists part with the digest of data. The caller has found
-// part missing, so a match means that the log lost it.
+// isLost reports whether the log has lost a part that the caller could not find. That is the case
+// if the party's signed head lists the part with a digest that matches data.
 func (w *witness) isLost(ctx context.Context, part schema.Slot, data []byte) bool {
 	head := part
 	head.To, head.Part = schema.All, schema.HeadPart
 	event, err := node.ReadHead(ctx, w.Log, w.machine.Session().Roster, head)
-	if err != nil || w.machine.HeadsComplete() { // parts written after all heads are withheld parts
+	// Once all heads are in, the party writes only withheld parts, which it may never have
+	// published.
+	if err != nil || w.machine.HeadsComplete() {
 		return false
 	}
 	for slot, ref := range event.Listed() {
@@ -138,7 +141,7 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 		w.bytes += int64(len(data))
 		return nil
 	case err != nil && w.machine.HeadsComplete():
-		return nil // the party stopped before publishing this withheld part, as any reader can see
+		return nil // not a mismatch: the party stopped before publishing this withheld part
 	case w.difference == "" && err != nil:
 		w.difference = subject + ", which is not on the log,"
 	case w.difference == "":

@@ -33,7 +33,8 @@ type Report struct {
 	// sessions.
 	OtherConsortia []Consortium `json:"other_consortia,omitempty"`
 
-	// Invitation is the fingerprint of the invitation with which the keys were compared, if any.
+	// Invitation is the fingerprint of the invitation against which the members' keys were checked,
+	// if any.
 	Invitation string `json:"invitation,omitempty"`
 
 	live bool // the source is a live log, which may still grow
@@ -71,7 +72,7 @@ type Session struct {
 	Key          string          `json:"key,omitempty"`
 	KeyBits      int             `json:"key_bits,omitempty"`
 	Threshold    int             `json:"threshold,omitempty"` // the key's decryption threshold
-	Accounts     map[string]int  `json:"accounts,omitempty"`  // announced count per member; limits the scores opened
+	Accounts     map[string]int  `json:"accounts,omitempty"`  // number of accounts that each member announced
 	Software     []Program       `json:"software"`
 	Waits        []Wait          `json:"waits"`
 	Without      []string        `json:"without,omitempty"` // members excluded from decrypting the scores
@@ -80,7 +81,7 @@ type Session struct {
 	Findings     []Finding       `json:"findings"`                // ignored, altered or missing records
 	MoreFindings int             `json:"more_findings,omitempty"` // number of findings omitted from Findings
 	Rounds       []session.Round `json:"rounds"`
-	Bank         *Bank           `json:"bank,omitempty"` // set if a bank's side was replayed
+	Bank         *Bank           `json:"bank,omitempty"` // set if the session was also replayed as one of the banks
 
 	// Alerts lists each bank's alert limit and number of released scores, if alert_share is set.
 	Alerts []propagate.AlertCount `json:"alerts,omitempty"`
@@ -100,15 +101,15 @@ type Session struct {
 	breach string // how the session violates its month's terms, if it does
 	doubts texts  // warnings about the month's terms
 
-	// accusation is Outcome without its last sentence, if an abort blamed a member. A replay of the
-	// accuser's side appends its own conclusion instead.
+	// accusation is set if an abort blamed a member. It holds Outcome without the last sentence, so
+	// that a replay as the accusing member can substitute its own conclusion.
 	accusation string
 
-	settings string // see session.Description.Settings
+	settings string // sentence describing the method and disclosure limits; may be empty
 	manifest schema.PropagateManifest
 
 	members  []string
-	aborters []string // members that aborted where the replay stopped
+	aborters []string // members that signed an abort at the point where the replay stopped
 	opening  bool     // the replay stopped in a decryption round
 	voting   bool     // the replay stopped without a result, in a round decided by vote
 	status   session.Status
@@ -116,7 +117,7 @@ type Session struct {
 	stages   []Stage
 
 	encrypting  bool // the replay stopped in the round that encrypts the initial scores
-	withholding bool // the replay stopped while broadcasts were withheld pending a missing head
+	withholding bool // the replay stopped while members were holding back broadcasts until all heads arrived
 }
 
 // Parameter is a field of the manifest, which all members have signed.
@@ -143,7 +144,7 @@ type Wait struct {
 type Contents struct {
 	Records     int   `json:"records"` // number of records read
 	Bytes       int64 `json:"bytes"`
-	Sealed      int   `json:"sealed"` // parts sealed for others, known only by their signed digests
+	Sealed      int   `json:"sealed"` // parts encrypted for other readers; only their digests are known
 	SealedBytes int64 `json:"sealed_bytes"`
 }
 
@@ -160,16 +161,18 @@ type Finding struct {
 
 // Bank is the result of replaying one bank's side of a session.
 type Bank struct {
-	Party        string  `json:"party"`
-	Granted      bool    `json:"granted"`        // replayed with a grant, which holds only this session's keys
-	Data         string  `json:"data,omitempty"` // folder containing the replayed accounts and transactions
-	Records      int     `json:"records"`        // number of recomputed records that match the log
-	Bytes        int64   `json:"bytes"`
-	Difference   string  `json:"difference,omitempty"` // first mismatch in the records or the data
-	OtherData    bool    `json:"other_data,omitempty"` // the supplied data differ from the session's input
-	Unscored     int     `json:"unscored"`             // bank's accounts that pay others but have no score
-	SingleSource int     `json:"single_source"`        // accounts with exactly one payer at other member banks
-	Withheld     int     `json:"withheld"`             // accounts whose scores min_sources suppressed
+	Party      string `json:"party"`
+	Granted    bool   `json:"granted"`        // replayed with a grant, which holds only this session's keys
+	Data       string `json:"data,omitempty"` // folder containing the replayed accounts and transactions
+	Records    int    `json:"records"`        // number of recomputed records that match the log
+	Bytes      int64  `json:"bytes"`
+	Difference string `json:"difference,omitempty"` // first mismatch in the records or the data
+	OtherData  bool   `json:"other_data,omitempty"` // the supplied data differ from the session's input
+	Unscored   int    `json:"unscored"`             // number of paying accounts at the bank that have no score
+	// SingleSource counts the accounts whose score could reveal the score of their only payer at
+	// another member bank.
+	SingleSource int     `json:"single_source"`
+	Withheld     int     `json:"withheld"`             // number of scores suppressed by the min_sources setting
 	NotOpened    int     `json:"not_opened,omitempty"` // scores not released because of open_share or alert_share
 	Small        int     `json:"edges_below_min_amount,omitempty"`
 	HubLimit     uint32  `json:"hub_limit,omitempty"`
@@ -178,18 +181,19 @@ type Bank struct {
 
 	opened     bool // the replay produced scores
 	margin     bool // the replay used margin.csv
-	reconciled bool // the session used the matching rules of protocol 5
+	reconciled bool // transactions were matched under ledger.Rules.Reconcile
 }
 
-// Peer summarizes the matching of transactions with another bank.
+// Peer summarizes the matching of edges with another bank. An edge is the sum of the payments from
+// one account to another in one period.
 type Peer struct {
 	Peer          string `json:"peer"`
 	Agreed        int    `json:"agreed"`
 	OnlyHere      int    `json:"only_here"`
 	OnlyThere     int    `json:"only_there"`
 	AmountsDiffer int    `json:"amounts_differ"`
-	LeftOut       int    `json:"left_out"`  // transactions excluded by the session's rules
-	InMargin      int    `json:"in_margin"` // listed by one bank in the period, and by the other in its margin
+	LeftOut       int    `json:"left_out"`  // edges that either bank excluded under the session's rules
+	InMargin      int    `json:"in_margin"` // edges that one bank booked in the period and the other just outside it
 }
 
 // Scores is the result of checking the bank's scores against the replay.
@@ -204,6 +208,6 @@ type Scores struct {
 // Answer pairs a standard audit question with its answer.
 type Answer struct {
 	Question string   `json:"question"`
-	From     string   `json:"from"` // "from the log", or "with the bank"
+	From     string   `json:"from"` // source of the answer: "from the log" or "with the bank"
 	Text     []string `json:"text"`
 }

@@ -9,8 +9,8 @@ import (
 	"riskprop/party/config"
 )
 
-// resolveConsortium sets s.consortium to the consortium that ran session id. It does nothing for an
-// exported file, which has only one.
+// resolveConsortium sets s.consortium to the consortium that ran session id. It does nothing if
+// s.known is nil or s is an exported file, which declares its own consortium.
 func (s *source) resolveConsortium(ctx context.Context, id string) error {
 	if s.known == nil || s.index != nil {
 		return nil
@@ -26,9 +26,9 @@ func (s *source) sameRoster(other *source) bool {
 	return s.consortium.Roster().Digest() == other.consortium.Roster().Digest()
 }
 
-// trust replaces the consortium declared by an exported file with the trusted one in known that has
-// the same roster. The two may differ in operator, auditor and server credentials. known was loaded
-// from path.
+// trust checks an exported file's roster and terms against known, the trusted consortium loaded
+// from path. Unless members were absent, it also replaces s.consortium with the trusted version,
+// which may differ in operator, auditor and server credentials.
 func (s *source) trust(known *config.Consortium, path string) error {
 	roster := s.stated.Roster()
 	trusted := known.WithRoster(roster)
@@ -60,9 +60,9 @@ func (s *source) trust(known *config.Consortium, path string) error {
 	return nil
 }
 
-// checkThreshold returns an error if the file's declared threshold matches neither signed, the
-// manifest's threshold, nor the invitation. Sessions before version 3, for which signed is 0, are
-// exempt because they can predate the invitation.
+// checkThreshold returns an error if the threshold declared by the file matches neither the
+// manifest nor the invitation. The argument is the propagation manifest's threshold, which is 0
+// before protocol 6. Such sessions are not checked because they can predate the invitation.
 func (s *source) checkThreshold(signed int) error {
 	if signed == 0 || s.known == nil || s.known.Invitation == nil {
 		return nil
@@ -74,8 +74,8 @@ func (s *source) checkThreshold(signed int) error {
 		"use another copy of the file, or the latest invitation", ErrRefuted, s.name, s.stated.Threshold, s.knownPath)
 }
 
-// addConsortium records the consortium of audited. A session in which a member's side was replayed
-// takes precedence for r.Consortium.
+// addConsortium adds the consortium that ran the audited session to the report. If there are
+// several, r.Consortium is the one whose session was replayed as a member, or else the first.
 func (r *Report) addConsortium(s *source, audited *Session) {
 	if s.known != nil && s.known.Invitation != nil {
 		r.Invitation = s.known.Invitation.Fingerprint()

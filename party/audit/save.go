@@ -25,8 +25,9 @@ import (
 
 const headsSuffix = ".rpheads"
 
-// SaveHeads writes the heads and manifests of log to p.HeadsFile(name), with the result of
-// replaying each session. log may be opened under any role. If the common stream lags, the error
+// SaveHeads writes the heads and manifests of log to p.HeadsFile(name), with the results of
+// replaying its sessions. log may be opened under any role. If a member's last head has not reached
+// the stream that collects all members' heads, the error wraps [client.ErrLagging].
 // wraps [client.ErrLagging].
 //
 // An existing file that already contains all these records is left unchanged. If the file and the
@@ -150,8 +151,9 @@ func isManifest(proto string, part []byte) bool {
 	return err == nil
 }
 
-// replayAll returns a replay summary for each joint session (see [heads.Chain.IsJoint]), taken from
-// reusable if possible. Other sessions are fully described by their heads.
+// replayAll returns a replay summary for each session that satisfies [heads.Chain.IsJoint]. It uses
+// the summaries in reusable where possible. The remaining sessions need no summary, because their
+// heads describe them fully.
 func (r *replayer) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
 	sessions, _, err := heads.Sessions(ctx, log.log, log.known, time.Time{})
 	if err != nil {

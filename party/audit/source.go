@@ -32,18 +32,18 @@ const filePartTimeout = time.Nanosecond
 // source is a live log or a file from which sessions are read.
 type source struct {
 	name       string
-	reader     string // participant whose sealed parts are available, in addition to broadcasts
+	reader     string // participant who read the log; other members' private parts are unavailable
 	consortium *config.Consortium
 	known      *config.Consortium // trusted consortium file, including former rosters; may be nil
-	knownPath  string             // path of known, if an exported file was checked against it
+	knownPath  string             // file that s.known was loaded from; set by trust
 	stated     *config.Consortium // consortium declared by the file, including absent members
 	month      *evidence.Month    // terms declared by the file; may be nil
 	compared   bool               // the consortium is confirmed by a trusted file
 	log        bus.Log
 	live       *jet.Log                  // nil for a file
 	outage     func() (jet.Outage, bool) // reports server outages; nil for a file
-	sessions   []party.Session           // sessions in an exported file; nil means unrestricted
-	index      *index                    // set for exported files; a live log is indexed per session
+	sessions   []party.Session           // sessions listed in an exported file; nil for other sources
+	index      *index                    // records of an exported file; nil for other sources
 
 	logName string // empty if the file does not name its log
 }
@@ -75,7 +75,8 @@ func (s *source) has(session party.Session) bool {
 // sameSession reports whether a and b identify the same session, ignoring their rosters.
 func sameSession(a, b party.Session) bool { return a.ID == b.ID && a.Proto == b.Proto }
 
-// search returns the sessions with the given id, each with its original roster.
+// search returns the sessions with the given id, and updates s.consortium to the consortium that
+// ran them.
 func (s *source) search(ctx context.Context, id string) ([]*session.Description, error) {
 	if err := s.resolveConsortium(ctx, id); err != nil {
 		return nil, err

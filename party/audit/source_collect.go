@@ -26,7 +26,7 @@ type collector struct {
 	knownPath string
 	hooks     client.Hooks
 
-	register *Register // receives source names and findings about files
+	register *Register // register being built; receives source names and problems with files
 	survey   *register.Survey
 	sources  map[*register.Source]*source
 	files    []io.Closer
@@ -99,7 +99,7 @@ func (c *collector) findFiles(folders []string, p *config.Party) ([]string, erro
 		return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil || d.IsDir():
-			case strings.HasPrefix(d.Name(), "._"): // macOS metadata file with the original's extension
+			case strings.HasPrefix(d.Name(), "._"): // macOS metadata file, which may also end in .rplog or .rpheads
 				skipped = append(skipped, path)
 			case isHeads(path):
 				heads = append(heads, path)

@@ -24,7 +24,7 @@ func openLogs(ctx context.Context, p *config.Party, connected *source, logs []co
 	return liveSources(p, connected, logs, open), err
 }
 
-// liveSources returns a source for each log that has a handle in open.
+// liveSources returns a source for each of logs that has an entry in the open map.
 func liveSources(p *config.Party, connected *source, logs []config.Log, open map[string]*jet.Log) []*source {
 	var sources []*source
 	for _, log := range logs {
@@ -35,7 +35,8 @@ func liveSources(p *config.Party, connected *source, logs []config.Log, open map
 		if log.Name == connected.logName { // reuse the existing handle, which may have cached the heads
 			s = connected
 		}
-		// Use the log's last consortium: members that joined later have no streams on it.
+		// Use the consortium of the log's last month. Members that joined later have no streams on
+		// this log.
 		s.consortium = cmp.Or(s.known.Invited(log.Until), s.known)
 		sources = append(sources, s)
 	}
@@ -56,8 +57,8 @@ func (a *audit) wantedMonth(p *config.Party) string {
 	return cmp.Or(a.Month, p.Invitation.MonthOf(a.Session))
 }
 
-// findLog returns the log that contains a.Session or a.Month. If no such session has started, it
-// returns expected, the log that the invitation assigns to it.
+// findLog returns the log that contains the session selected by a.Session or a.Month. It defaults
+// to expected, the log on which the invitation schedules that session.
 func (a *audit) findLog(ctx context.Context, p *config.Party, expected *source) (*source, error) {
 	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || (a.Follow && a.wantedMonth(p) != "") {
 		return expected, nil

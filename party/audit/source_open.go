@@ -107,7 +107,8 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 	return err
 }
 
-// checkLag verifies that a live log delivers all of the session's heads.
+// checkLag returns an error if the live log is lagging, that is, if it does not yet deliver a
+// member's last head in session. Members in a.IgnoreLag cause only a warning.
 func (a *audit) checkLag(ctx context.Context, session string) error {
 	s := a.sources.first()
 	if s.live == nil || (session != client.AnySession && schema.ValidateSession(session) != nil) {
@@ -116,8 +117,8 @@ func (a *audit) checkLag(ctx context.Context, session string) error {
 	return a.client.CheckLag(ctx, s.live, a.IgnoreLag, session)
 }
 
-// connect logs in with p's current identity even when replaying a former identity, which the
-// servers no longer accept.
+// connect connects to the log with p's current identity. It does so even if the replay uses a
+// former identity, because the servers no longer accept that one.
 func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(), error) {
 	if a.bank != nil && a.Identity == "" {
 		a.client = a.bank.client
@@ -173,7 +174,8 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 	return cmp.Or(a.bank.checkKept(a.wantedMonth(p)), a.sources.checkReader(a.As))
 }
 
-// loadGrant loads the grant with which a member's side is replayed, if there is one.
+// loadGrant loads a.Grant, if set, which holds a member's keys for one session. With or without a
+// grant, it then checks that the sources include the parts encrypted for the member being replayed.
 func (a *audit) loadGrant(ctx context.Context) error {
 	if a.Grant != "" {
 		if a.Hooks.Passphrase == nil {

@@ -160,8 +160,8 @@ func (set *sourceSet) checkCopy(ctx context.Context, s *Session, other *source, 
 	return nil
 }
 
-// checkReader returns an error unless every source was read as member, and so includes the parts
-// sealed for it.
+// checkReader returns an error unless the given member is the reader of every source. Another
+// reader's copy would not include the parts encrypted for that member.
 func (set *sourceSet) checkReader(member string) error {
 	for _, s := range set.list {
 		if s.reader != member {

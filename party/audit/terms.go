@@ -19,7 +19,7 @@ type Subset struct {
 	Threshold int                  `json:"threshold"`         // agreed decryption threshold
 	Quorum    int                  `json:"quorum"`            // minimum number of members for a run
 	Earliest  time.Time            `json:"earliest,omitzero"` // earliest permitted start: start_by plus grace
-	Signed    map[string]time.Time `json:"signed"`            // when each member agreed to begin, by its clock
+	Signed    map[string]time.Time `json:"signed"`            // when each member agreed to begin, by its own clock
 
 	consortium *config.Consortium // full consortium, including absent members
 }
@@ -78,9 +78,9 @@ func (s *Session) setCeilings(perMember map[string]int) {
 	}
 }
 
-// announced returns a report line for each bank with a ceiling or alerts. The replay has already
-// derived the alerts from the flags and checked that members released masks only for those
-// positions.
+// announced returns a line for each bank with its number of announced accounts, its ceiling and its
+// number of released scores. It skips banks without a ceiling unless the session has alerts. The
+// replay has already checked that members released scores only for the accounts flagged as alerts.
 func (s *Session) announced() (list texts) {
 	for _, name := range s.members {
 		count, announced := s.Accounts[name]
@@ -102,7 +102,8 @@ func (s *Session) announced() (list texts) {
 	return list
 }
 
-// released describes the extent to which the alert_share limit was verified.
+// released returns report text stating how far the audit could verify alert_share, the limit on
+// released scores.
 func (s *Session) released() string {
 	bound := "No bank announced more accounts than its agreed ceiling."
 	for _, a := range s.Alerts {

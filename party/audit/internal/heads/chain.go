@@ -24,7 +24,8 @@ type Chain struct {
 	votes   []schema.Event
 	Aborts  []schema.Event
 
-	// trail lists the initial transcript, followed by each successor that a majority signed.
+	// trail lists the session's initial position, followed by each later position that a majority
+	// signed.
 	trail []position
 }
 
@@ -67,7 +68,7 @@ func (c *Chain) add(r bus.Record) error {
 	return nil
 }
 
-// next returns the position that follows at, or false if no majority signed one.
+// next returns the position after the given one, or false if no majority signed such a position.
 func (c *Chain) next(at position) (position, bool) {
 	next := position{at.round + 1, at.after(c.digestsAt(at), 0)}
 	if c.isMajority(sendersOf(c.headsAt(next))) {
@@ -121,9 +122,10 @@ func (at position) after(digests [][32]byte, absent schema.Members) [32]byte {
 	return schema.NextTranscript(at.transcript, at.round, digests)
 }
 
-// possibleTranscripts returns the transcripts that may result from a round decided by votes. Heads
-// do not reveal who sent invalid parts, so it tries excluding all suspects together and each member
-// individually.
+// possibleTranscripts returns candidates for the transcript that follows a round decided by votes.
+// The result depends on which members were excluded. Votes list the absent members, but heads do
+// not reveal who sent invalid parts, so it also tries excluding all suspects together and each
+// member individually.
 func (c *Chain) possibleTranscripts(at position, suspects schema.Members) (list [][32]byte) {
 	choices := map[schema.Members]bool{0: true}
 	for _, vote := range c.votesAt(at) {
@@ -153,12 +155,13 @@ func (c *Chain) leadsTo(transcript string, without []string) bool {
 	return slices.ContainsFunc(c.trail, same) || c.endsIn(transcript, without)
 }
 
-// StopsAt reports whether the chain ends at the hex-encoded transcript and no majority advanced
-// further.
+// StopsAt reports whether the hex-encoded transcript belongs to the start or end of the chain's
+// last round, and no majority advanced beyond that round.
 func (c *Chain) StopsAt(transcript string) bool {
 	last := c.last()
 	later := slices.DeleteFunc(slices.Clone(c.Aborts), func(e schema.Event) bool {
-		// A member that already sent its head for last.round+1 aborts in last.round+2.
+		// A member that has already sent its head for round last.round+1 stores its abort under
+		// last.round+2, so only later aborts show that the session advanced.
 		return e.Slot.Round <= last.round+2
 	})
 	isLast := fmt.Sprintf("%x", last.transcript) == transcript || c.endsIn(transcript, nil)
@@ -166,7 +169,8 @@ func (c *Chain) StopsAt(transcript string) bool {
 }
 
 // Confirms reports whether the chain contains the hex-encoded transcript. It also returns true if
-// the roster is unknown, because the chain then cannot be checked.
+// the session appears to have run under a different roster, because its heads then cannot be
+// verified.
 func (c *Chain) Confirms(transcript string) bool {
 	unknown := len(c.headsAt(c.trail[0])) == 0 && len(c.Senders) >= schema.MinMembers
 	silent := c.names(sendersOf(c.rounds[0]) &^ sendersOf(c.votesAt(c.last())))
@@ -216,8 +220,8 @@ func (c *Chain) describeGap() string {
 	if c.isMajority(c.sendersAfter(last.round) | sendersOf(slices.DeleteFunc(slices.Clone(c.votes), onTrail))) {
 		return fmt.Sprintf("the transcript hashes stop matching after round %d", last.round)
 	}
-	// In the first round with votes, every member must have a head unless it aborted or a vote
-	// lists it as absent.
+	// If the last round is the first one decided by votes, each member of the previous round must
+	// have a head in it, unless that member aborted or a vote lists it as absent.
 	missing := sendersOf(c.rounds[last.round-1]) &^ c.sendersAfter(last.round-1) &^ sendersOf(c.Aborts)
 	for _, vote := range c.votesAt(last) {
 		missing &^= c.setOf(vote.Head.Absent)

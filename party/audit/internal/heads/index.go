@@ -19,7 +19,7 @@ const maxCached = 512 << 20
 type index struct {
 	bus.Log
 	heads     []*bus.Record            // in log order; Data is nil unless cached
-	bySession map[string][]*bus.Record // each session's heads and the events that refer to it
+	bySession map[string][]*bus.Record // by session ID: the session's heads and the month events that name it
 	bySubject map[string]*bus.Record
 }
 

@@ -57,9 +57,10 @@ func (c *Chain) Contradiction(r evidence.Replay, described *session.Description)
 // partOverhead is the maximum encoding overhead of a message part, in bytes.
 const partOverhead = 40
 
-// checkReleased checks the recorded counts of released scores against the signed budgets and the
-// signed size of the "release" round. That round carries one mask per released score, padded to
-// whole words, so its size bounds the counts.
+// checkReleased returns a message if the recorded numbers of released scores contradict signed
+// data, or "" otherwise. Each number must be within the bank's alert_share limit. Together they
+// must also match the message size in the "release" round, which carries one mask per released
+// score, padded to whole words.
 func (c *Chain) checkReleased(released map[string]int, described *session.Description) string {
 	m := described.Propagate
 	if m.AlertShare == 0 || len(released) != c.Roster.Len() {
@@ -79,7 +80,7 @@ func (c *Chain) checkReleased(released map[string]int, described *session.Descri
 		for _, part := range head.Head.Parts {
 			excess += int(part.Size)
 		}
-		paged := head.Head.Before != [32]byte{} // a head with pages lists only its last parts
+		paged := head.Head.Before != [32]byte{} // some parts are listed in earlier pages, so the sum is incomplete
 		return !paged && (excess < 0 || excess > partOverhead*len(head.Head.Parts))
 	})
 	if !c.isMajority(sendersOf(fitting)) {

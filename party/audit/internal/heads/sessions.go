@@ -12,8 +12,9 @@ import (
 	"riskprop/schema"
 )
 
-// Sessions returns the sessions in log for which a member signed a manifest at or after since, in
-// starting order. others lists the IDs of sessions whose signatures match none of c's rosters.
+// Sessions returns the sessions in log that have a signed manifest, in the order in which they
+// started. Heads stored before the time since are ignored. others lists the IDs of sessions whose
+// signatures match none of c's rosters.
 func Sessions(
 	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
 ) (sessions []party.Session, others []string, err error) {
@@ -26,7 +27,7 @@ func Sessions(
 		}
 		if event, err := schema.OpenAny(r.Subject, r.Data, rosters); err == nil {
 			session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session}
-			if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
+			if !known[session] && len(event.Head.Parts) > 0 { // a head without parts, such as an abort, has no manifest
 				known[session] = true
 				sessions = append(sessions, session)
 			}

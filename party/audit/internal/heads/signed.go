@@ -9,9 +9,9 @@ import (
 	"riskprop/schema"
 )
 
-// SignedTerms groups a session's members by the digest of the terms they signed. It uses each
-// member's last starting event before its first head. records come from client.Starts or from an
-// export's events.
+// SignedTerms groups a session's members by the digest of the terms they signed. For each member,
+// it uses the last [schema.MonthStarting] event that precedes the member's first head. The records
+// come from client.Starts or from an exported file.
 func SignedTerms(records []bus.Record, named party.Session) map[[32]byte]schema.Members {
 	var begun schema.Members
 	last := make(map[int][32]byte) // latest terms digest of each member

@@ -59,10 +59,10 @@ type Copy struct {
 type Result struct {
 	From, Until    string
 	Omitted        []string // months between From and Until that Options.Since excludes
-	UncheckedUntil string   // last month of the first log, if that log is missing and may never have existed
+	UncheckedUntil string   // last month of the invitation's first log, if nothing shows that this log existed
 	Months         []*Row
 	Outside        []*Entry // sessions that belong to no row in Months
-	Others         []string // IDs of recent sessions whose signatures match no known roster
+	Others         []string // IDs of sessions since Options.Since whose signatures match no known roster
 	Deviations     texts
 	Notes          texts
 }
@@ -123,7 +123,9 @@ func (b *builder) examineAll(ctx context.Context) ([]*Entry, error) {
 		if e.Status == heads.StatusUnverified && (e.isJoint() || e.RecordedBy != "" || e.source.IsExport) {
 			unverified = append(unverified, e)
 		}
-		if len(e.chain.Senders) > 0 { // an earlier consortium's key generation has no senders
+		// A session signed by an unknown roster is assumed to be a propagation. If it was a key
+		// generation, no heads are found and it is skipped.
+		if len(e.chain.Senders) > 0 {
 			copies = append(copies, e)
 		}
 	}
@@ -172,11 +174,13 @@ func (b *builder) examine(ctx context.Context, e *Entry) error {
 	return nil
 }
 
-// reportUnverified adds a deviation to each copy that failed verification, or just a note if the
-// attempt stopped before scores were sent. Exports may have been altered, so they get the note only
-// if the log fails at the same point.
+// reportUnverified adds a deviation to each of copies, which failed verification. An attempt that
+// stopped before scores were sent, and did not violate its terms, gets a note instead. Because an
+// export may have been altered, it gets the note only if the log's copy fails at the same point.
 func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
-	spoiled := make(map[evidence.Name]string) // final transcripts of spoiled attempts, ignoring exports
+	// spoiled holds the final transcript of each attempt that, according to a log or saved heads,
+	// stopped before scores were sent.
+	spoiled := make(map[evidence.Name]string)
 	for _, e := range copies {
 		if e.described == nil {
 			continue
@@ -243,7 +247,7 @@ func (b *builder) checkLogComplete(e *Entry) {
 		history := b.survey.History(e.month)
 		name = history[0].Excerpt().Log
 		if slices.ContainsFunc(history, func(t config.Terms) bool { return !b.survey.hasLog(t.Excerpt().Log) }) {
-			return // the export names no log, and may come from an unavailable one
+			return // the export does not name its log, which may be one that is unavailable
 		}
 	}
 	live := slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.LogName == name && s.Saved == nil })
@@ -291,7 +295,8 @@ func (b *builder) addLost(ctx context.Context, entries []*Entry) ([]*Entry, erro
 	return entries, err
 }
 
-// isUnreadable reports whether the party has no way to read a log.
+// isUnreadable reports whether the party is not allowed to read the named log and has no saved
+// heads of it.
 func (b *builder) isUnreadable(log string) bool {
 	return b.Readable != nil && !slices.Contains(b.Readable, log) && !b.survey.hasLog(log)
 }

@@ -15,8 +15,8 @@ import (
 // Values of Entry.Terms, which relates a session to its month's terms.
 const (
 	TermsAgreed   = "agreed"
-	TermsEarlier  = "earlier"  // the members signed an older edition that may have been current then
-	TermsUnsigned = "unsigned" // matches an edition, but no event shows that the members used it
+	TermsEarlier  = "earlier"  // the members signed an older edition, possibly the latest at the time
+	TermsUnsigned = "unsigned" // the session matches an edition, but no signed event confirms its use
 	TermsOther    = "other"
 )
 
@@ -49,7 +49,7 @@ func (v *Survey) compareTerms(e *Entry) {
 	e.Absent = e.absentFrom(followed)
 	known := (e.isSigned() || v.isOriginal(e, followed, latest)) && !v.isDisputed(e, followed)
 	switch {
-	case e.breached: // the replay has reported the deviation
+	case e.breached: // reportUnverified has already added the deviation
 	case known && followed.Digest == latest.Digest:
 		e.Terms = TermsAgreed
 	case known:
@@ -79,7 +79,7 @@ func (v *Survey) isOriginal(e *Entry, t, latest config.Terms) bool {
 	return t.Digest == latest.Digest && !slices.ContainsFunc(v.History(e.month), isRival) && v.existed(t, 1)
 }
 
-// isDisputed reports whether more than a threshold of members stated terms other than t in their
+// isDisputed reports whether more than t.Threshold() members stated terms other than t in their
 // last event before joining e's session.
 func (v *Survey) isDisputed(e *Entry, t config.Terms) bool {
 	last := make(map[string]statement)
@@ -92,8 +92,8 @@ func (v *Survey) isDisputed(e *Entry, t config.Terms) bool {
 	return len(last) > t.Threshold()
 }
 
-// credibleTerms returns the digest signed by more than threshold members, or zero unless exactly
-// one qualifies.
+// credibleTerms returns the digest that more than threshold members signed. It returns the zero
+// digest if there is no such digest, or more than one.
 func credibleTerms(signers map[[32]byte]schema.Members, threshold int) [32]byte {
 	digests := slices.DeleteFunc(slices.Collect(maps.Keys(signers)), func(digest [32]byte) bool {
 		return signers[digest].Len() <= threshold
@@ -139,9 +139,10 @@ func (v *Survey) existed(t config.Terms, edition int) bool {
 	return edition == 0 || slices.ContainsFunc(v.known.Invitation.AsOf(edition).History(t.Month), same)
 }
 
-// editionBound returns an upper bound on the edition that at least one honest member had when e's
-// session began. It uses each member's highest edition up to its first event after the start, and
-// returns 0 if too few members have such an event.
+// editionBound returns an edition number n such that at least one honest member had edition n or
+// older when e's session began. For each member, it takes the highest edition stated up to and
+// including that member's first event after e.joined. It returns 0 if too few members have such an
+// event.
 func (v *Survey) editionBound(e *Entry, t config.Terms) int {
 	statements := slices.SortedStableFunc(slices.Values(v.statements), func(a, b statement) int {
 		return a.stored.Compare(b.stored)
@@ -187,8 +188,8 @@ func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts 
 	return e.differences(followed, latest)
 }
 
-// differences lists how e, which ran on the followed terms, differs from latest, including settings
-// that manifests do not record.
+// differences lists how e's session differs from the latest terms. For settings that manifests do
+// not record, it compares latest with followed, the terms under which the session ran.
 func (e *Entry) differences(followed, latest config.Terms) texts {
 	list := e.departures(latest)
 	a, b := followed.Excerpt(), latest.Excerpt()

@@ -88,14 +88,14 @@ func (e *Entry) readHeads(ctx context.Context) error {
 }
 
 // isJoint reports whether several members took part, so that no single member could have fabricated
-// the session. If the signatures match no known roster, it relies on the sender names in the
-// subjects.
+// the session. If fewer than two members have a valid first head, as with an unknown roster, it
+// relies on the sender names in the subjects.
 func (e *Entry) isJoint() bool {
 	return e.chain.IsJoint() || (len(e.Members) < 2 && len(e.chain.Senders)-len(e.chain.Aborts) >= schema.MinMembers)
 }
 
-// setReplay records the replay result r. If r has no counts of released scores, it derives upper
-// bounds from the announced accounts and alert_share.
+// setReplay records the replay result r. If the session reached decryption but r has no counts of
+// released scores, it derives upper bounds from the announced accounts and alert_share.
 func (e *Entry) setReplay(r evidence.Replay) {
 	opened := e.Run || r.Status == heads.StatusResult
 	r.Run = e.Protocol == schema.Propagate && (r.Run || opened)

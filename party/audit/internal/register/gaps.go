@@ -7,9 +7,9 @@ import (
 	"riskprop/party/config"
 )
 
-// checkEarlierRuns marks r as incomplete if its month was repeated but no source shows a run of a
-// superseded session. That session either never ran or was lost in a restore. This is not a
-// deviation, because honest consortia also repeat missed months.
+// checkEarlierRuns marks r as incomplete if its month was repeated and no source shows what became
+// of an earlier session. That session either never ran or was lost when the log was restored. This
+// is not a deviation, because honest consortia also repeat months that they missed.
 func (b *builder) checkEarlierRuns(r *Row) {
 	for _, t := range b.repeatedTerms(r) {
 		accountsForRun := func(e *Entry) bool {
@@ -49,10 +49,13 @@ func (b *builder) repeatedTerms(r *Row) (list []config.Terms) {
 	return list
 }
 
-// mayBeStale reports whether r's log is known only from heads that may have been saved while the
-// month could still run. The operator's copy is final, since it is saved when the log is deleted. A
-// bank saves its copy when it forgets the month, which can then run only if the terms allow
-// absences.
+// mayBeStale reports whether r's log is available only as saved heads that may predate a run of r's
+// month. Saved heads are considered final if:
+//
+//   - the operator saved them, which it does when deleting the log;
+//   - a member saved them and the terms allow no absences, since a member saves them when it erases
+//     its state for the month and can no longer take part; or
+//   - they contain a round 0 head stored after the month's deadline.
 func (b *builder) mayBeStale(r *Row) bool {
 	deadline := r.Agreed.Session.Deadline
 	isFinal := func(s *Source) bool {
@@ -68,8 +71,9 @@ func (b *builder) mayBeStale(r *Row) bool {
 	return b.survey.hasLog(r.Log) && !slices.ContainsFunc(b.survey.logs, isFinal)
 }
 
-// isUnattested reports whether log may never have existed: it has a last month but no first month,
-// and no source contains either the log or a consent to delete it.
+// isUnattested reports whether log may never have existed. That is the case if the invitation gives
+// it a last month but no first month, it is not among the sources, and no bank has agreed to delete
+// it.
 func (b *builder) isUnattested(log config.Log) bool {
 	return log.From == "" && log.Until != "" && !b.survey.hasLog(log.Name) && b.survey.consents[log.Name] == nil
 }

@@ -47,8 +47,8 @@ func Losses(
 	return losses, err
 }
 
-// findLosses calls lost once for each session whose marks are not all confirmed by a live or saved
-// log.
+// findLosses calls lost once for each session that has a mark confirmed by neither a live log nor
+// saved heads. It skips sessions on unavailable logs that bank agreed to delete.
 func (v *Survey) findLosses(ctx context.Context, bank string, marks []Mark, lost func(Mark, string)) error {
 	for _, own := range groupMarks(marks) {
 		m := own[0]
