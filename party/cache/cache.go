@@ -20,7 +20,7 @@ import (
 // Reader reads a bank's files through a cache. The zero value reads without caching.
 type Reader struct {
 	Dir   string // cache directory; its parent must exist
-	Write bool   // whether to write missing entries
+	Write bool   // whether to write entries that are missing or stale
 
 	// Progress, if set, is called with the percentage of a file parsed so far.
 	Progress func(file string, percent int)
@@ -31,8 +31,9 @@ type Reader struct {
 // Dir returns the cache directory for a bank's data directory.
 func Dir(data string) string { return store.CacheDir(data) }
 
-// Ledger is a cached [ledger.Files.Read]. It stores only itemized ledgers, which also satisfy
-// requests without Itemize. Protocol 4 ledgers are not cached.
+// Ledger is like [ledger.Files.Read], but uses the cache if rules.Compact and rules.Reconcile are
+// set (Reconcile is unset in protocol 4). It stores a ledger only if rules.Itemize is also set, but
+// a stored ledger serves calls with or without Itemize.
 func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
 	e := r.ledgerEntry(f, readArgs{rules, bank, banks})
 	l := &ledger.Ledger{Rules: rules}
@@ -66,10 +67,10 @@ func (r Reader) Features(ctx context.Context, f ledger.Files, bank string) (*lea
 	return learn.Read(ctx, r.withProgress(f), bank)
 }
 
-// Keep caches features for the files f. The features may predate the accounts' current scores. On
-// success, Keep returns a [learn.Features.Unloaded] placeholder that can be reloaded until ctx is
-// done. Otherwise it returns features unchanged, so that training need not parse the files
-// repeatedly.
+// Keep caches features under the files f. Scores are not cached, so the features may have been
+// computed before the accounts were rescored. On success, Keep returns a [learn.Features.Unloaded]
+// placeholder that can be reloaded until ctx is done. Otherwise it returns features unchanged, so
+// that training need not parse the files repeatedly.
 func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Features) *learn.Features {
 	m := r.month(f, features.Ledger.Bank)
 	if !m.keep(features) {
@@ -78,8 +79,8 @@ func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Featur
 	return m.unloaded(ctx, features)
 }
 
-// EarlierMonth returns the features of a month used only for training. Like [Reader.Keep], it
-// returns a placeholder if they are cached.
+// EarlierMonth returns the features of a month used only for training. If they are in the cache or
+// can be added to it, it returns a placeholder that loads them on demand, as [Reader.Keep] does.
 func (r Reader) EarlierMonth(ctx context.Context, f ledger.Files, bank string) (*learn.Features, error) {
 	m := r.month(f, bank)
 	features, stored, err := m.features(ctx, false)

@@ -41,7 +41,7 @@ var build = sync.OnceValue(func() string {
 })
 
 // headroom is the free disk space required to write an entry, as a multiple of the source files'
-// size. It reserves space for the results.
+// size. The surplus leaves space for a session's results.
 const headroom = 4
 
 // entry is one file of a cache.
@@ -52,8 +52,8 @@ type entry struct {
 	key  func() (snapshot.Key, error) // returns the cache key, computed on first use
 }
 
-// entry returns the named cache entry, keyed by terms and the contents of sources. A nil source
-// represents a missing file.
+// entry returns the named cache entry. Its key covers the build, the contents of sources, and the
+// terms string, which describes how the sources are read. A nil source represents a missing file.
 func (r Reader) entry(name, terms string, sources ...ledger.Input) entry {
 	var size int64
 	for _, source := range sources {

@@ -10,8 +10,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Prepared holds a month of data written by prepare, before its accounts are rescored. A single
-// pass over the transactions yields both the features and the ledger.
+// Prepared holds a month of data written by "riskprop prepare", before its accounts are rescored.
+// Where possible, the transactions are parsed just once for both the features and the ledger.
 type Prepared struct {
 	Features *learn.Features
 
@@ -20,7 +20,8 @@ type Prepared struct {
 	parked *entry // ledger with the old scores, kept on disk to save memory during training
 }
 
-// Prepared reads a month of data written by prepare. It returns the same errors as [learn.Read].
+// Prepared reads a month of data written by "riskprop prepare". It returns the same errors as
+// [learn.Read].
 func (r Reader) Prepared(ctx context.Context, f ledger.Files, rules ledger.Rules, bank string,
 	banks []string) (p *Prepared, err error) {
 	p = &Prepared{reader: r, args: readArgs{rules.Itemized().Compacted(), bank, banks}}
@@ -41,7 +42,8 @@ func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
 	}
 	accounts, _ := f.Accounts.Open()
 	citesAccounts := func(warning string) bool { return strings.HasPrefix(warning, accounts) }
-	// Do not cache warnings about the accounts file: rescoring can change its line numbers.
+	// Do not cache a ledger with warnings about the accounts file, because rescoring can change the
+	// line numbers that they cite.
 	if !slices.ContainsFunc(slices.Concat(l.Warnings, l.SessionWarnings("")), citesAccounts) {
 		p.parked = new(p.reader.ledgerEntry(f, p.args))
 		p.parked.store(func(c *snapshot.Codec) { l.Snapshot(c, f) })
@@ -49,8 +51,9 @@ func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
 	return l.TakePayments()
 }
 
-// Rescored caches the features and ledger for the month's final files f. The files must be
-// unchanged except by [ledger.Ledger.RescoreSent].
+// Rescored caches the features and ledger once the accounts have been rescored. f must be the files
+// passed to [Reader.Prepared], with no changes other than those made by
+// [ledger.Ledger.RescoreSent].
 func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	p.reader.Keep(ctx, f, p.Features)
 	p.Features = nil

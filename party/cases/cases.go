@@ -1,10 +1,10 @@
 // Package cases groups a bank's alerts into cases, using only the bank's own payments.
 //
-// Two alerts belong to the same case if one pays the other or they share a significant
-// counterparty, which is one that accounts for at least 5% of an alert's turnover. A common
-// counterparty, such as an employer or a shop, does not link alerts; see [Party.Common]. This
-// applies even if it is an alert itself, unless the amount is significant for it and unlike its
-// other customers' amounts.
+// An alert is an account selected for investigation. Two alerts belong to the same case if one pays
+// the other or they share a significant counterparty, meaning one that makes up at least 5% of each
+// alert's turnover. A counterparty that looks like an employer or a shop does not link alerts; see
+// [Party.Common]. If such a counterparty is itself an alert, a flow links it to another alert only
+// if the amount is significant for the counterparty and unlike its other customers' amounts.
 //
 // A program needs only the types that appear in the results of package analysis, such as [Case] and
 // [Flow]. The rest is exported for riskprop's own commands. Programs should start at
@@ -27,16 +27,17 @@ const (
 	minCrowd     = 10
 	minPeers     = 2
 	minPeerShare = 0.25
-	// Payers and Payees are each extended, up to maxListed entries, while the unlisted
-	// counterparties exceed maxUnlistedShare of the case's turnover. This is skipped for a hub,
-	// where the largest maxListed counterparties cover less than half of the unlisted amount.
+	// A case's Payers and Payees each list the significant counterparties. More are added, up to a
+	// length of maxListed, while the unlisted amount exceeds maxUnlistedShare of the case's
+	// turnover. None are added if the money is spread so thinly that the largest maxListed
+	// counterparties cover less than half of the unlisted amount.
 	maxUnlistedShare = 0.2
 	maxListed        = 100
 )
 
 // Case is a group of alerts with the money that passes through them.
 type Case struct {
-	Alerts []int  // indices in the list given to Find, ascending
+	Alerts []int  // ascending indices into the alerts passed to Find
 	Flows  []Flow // flows to or from the alerts, largest first
 
 	// Totals by direction. In includes OwnFunds; Within sums the payments between the alerts.
@@ -44,7 +45,7 @@ type Case struct {
 
 	// The main counterparties, largest amount first. An account can be in both lists.
 	Payers, Payees []Party
-	// The remaining named counterparties, largest amount first.
+	// The remaining counterparties, largest amount first. Unidentified accounts are omitted.
 	MinorPayers, MinorPayees []Party
 }
 
@@ -58,9 +59,9 @@ func (c *Case) Withdrawn() (sum float64) {
 	return sum
 }
 
-// When returns the time span of the main payments: payments between alerts, payments with
-// non-routine Payers and Payees, and significant own funds. If there are none, it returns the span
-// of all payments.
+// When returns the time span of the case's main payments. These are the payments between alerts,
+// payments with Payers and Payees not marked [Party.Routine], and OwnFunds if they make up at least
+// 5% of the turnover. If there are none, it returns the span of all payments.
 func (c *Case) When() Span {
 	span := c.Within.When
 	if c.OwnFunds.Amount >= significant*max(c.In.Amount, c.Out.Amount) {
@@ -82,26 +83,29 @@ type Party struct {
 	Others   int  // number of the bank's accounts that trade with the party, excluding alerts and suspects
 	Suspects int  // number of suspects that trade with the party; see [Find]
 
-	// Common reports whether the party looks like an employer or shop. It is set if Alike is, or if
-	// Others is at least ten and exceeds the number of the bank's alerts that trade with the party
-	// in this direction.
+	// Common reports whether the party looks like an employer or shop. It is true if Alike is true.
+	// It is also true if Others is at least ten and exceeds the number of the bank's alerts that
+	// the party pays (for a payer) or is paid by (for a payee).
 	Common bool
 	// Routine reports whether the party's amounts are unremarkable: Alike is set, and either Others
 	// is at least ten or the party accounts for less than half of the case's turnover.
 	Routine bool
-	// Alike reports whether at least two of the Others trade comparable amounts with the party in
-	// this direction, and are no fewer than the alerts that trade with it that way. Comparable
-	// means at least a quarter of those alerts' mean.
+	// Alike reports whether the party treats ordinary accounts much as it treats alerts. For a
+	// payer, enough of the accounts counted in Others must each receive at least a quarter of the
+	// mean amount that it pays an alert. Enough means at least two, and at least as many as the
+	// alerts that it pays. For a payee, the direction is reversed.
 	Alike bool
-	Joins bool // whether the party links alerts: it is significant for several and not common
+	// Joins reports whether the party links alerts into one case: it makes up a significant share
+	// of the turnover of several alerts, and Common is false.
+	Joins bool
 }
 
 // Find groups alerts, given as indices into the ledger's accounts, into cases ordered by their
-// first alert. It takes time linear in the number of payments.
+// first alert. Apart from sorting, it takes time linear in the number of payments.
 //
-// Suspects are accounts that would be alerts but for a limit on their number. They belong to no
-// case and do not make a counterparty common, so someone paying more money mules than that limit is
-// not mistaken for an employer.
+// Suspects are accounts that would be alerts if the number of alerts were not limited. They belong
+// to no case and do not count towards [Party.Common], so someone who pays more money mules than the
+// limit is not mistaken for an employer.
 func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
 	n := newNetwork(p, alerts, suspects)
 	roots := n.group()

@@ -13,8 +13,9 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Flow is a sum of payments. For a flow between two accounts, From and To identify them, and an
-// unnamed account is left zero. For own funds, such as cash deposits, From equals To.
+// Flow is a sum of payments. For a flow between two accounts, From is the payer and To the payee;
+// an unidentified account is the zero Endpoint. For own funds, such as cash deposits, From equals
+// To.
 type Flow struct {
 	From, To ledger.Endpoint
 	Amount   float64
@@ -62,7 +63,7 @@ const (
 )
 
 // join returns the span covering s and o. Units cannot be converted, so if they differ it returns
-// the finer span.
+// the span with the more precise unit.
 func (s Span) join(o Span) Span {
 	switch {
 	case s.unit > o.unit:
@@ -105,7 +106,8 @@ func (u unit) format(at float64) string {
 	return u.name() + " " + strconv.FormatFloat(at, 'f', -1, 64)
 }
 
-// spanOf returns the time of row: its date, else its day, else its period if periods is true.
+// spanOf returns the time of row, using its date if known and otherwise its day number. If it has
+// neither and periods is true, its period number is used.
 func spanOf(row ledger.Payment, periods bool) Span {
 	switch {
 	case row.Date != 0:
@@ -135,8 +137,8 @@ func Flows(p *ledger.Payments, account int) []Flow {
 	return flows(p, func(number uint32) bool { return int(number) == account })
 }
 
-// flows sums the payments to or from the wanted accounts by payer and payee, and returns them
-// largest first.
+// flows groups payments by payer and payee and returns the sums, largest first. It includes a
+// payment if either account satisfies wanted.
 func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 	var periods atomic.Bool
 	rows := parallel.Map(len(p.List), 1<<14, func(from, to int) (indices []uint32) {

@@ -39,12 +39,12 @@ type network struct {
 
 // contactStats counts the bank's accounts that trade with one counterparty.
 type contactStats struct {
-	others, suspects int // numbers of ordinary and suspect accounts, in either direction
+	others, suspects int // numbers of ordinary accounts and of suspects (see Find), paying or paid
 
 	// These arrays are indexed by the counterparty's role.
 	alerts [roles]int
 	amount [roles]float64 // total amount traded with alerts
-	peers  [roles]int     // number of ordinary accounts with amounts comparable to the alerts'
+	peers  [roles]int     // number of ordinary accounts trading at least minPeerShare of the mean per alert
 
 	joins bool // whether the counterparty links several alerts; set by group
 }
@@ -89,10 +89,10 @@ func (n *network) countOthers(rows []ledger.Payment) {
 	parallel.Each(len(centres), 8, func(i int) { n.countAround(centres[i], rows, groups.Of(uint32(i))) })
 }
 
-// countAround counts the non-alert accounts that trade with centre. indices selects centre's
-// payments in rows.
+// countAround counts the bank's non-alert accounts that trade with one counterparty, whose account
+// number is centre. indices lists the positions of that counterparty's payments in rows.
 func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []uint32) {
-	sums := make(map[uint32][roles]float64) // by account
+	sums := make(map[uint32][roles]float64) // amounts that each account trades with centre
 	for _, i := range indices {
 		for r := range roles {
 			_, account := r.sides(rows[i].From, rows[i].To)
@@ -111,7 +111,8 @@ func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []ui
 		}
 		c.others++
 		for r := range roles {
-			if c.alerts[r] > 0 && sum[r] > 0 && roundAmount(sum[r]) >= roundAmount(minPeerShare*c.amount[r]/float64(c.alerts[r])) {
+			if c.alerts[r] > 0 && sum[r] > 0 &&
+				roundAmount(sum[r]) >= roundAmount(minPeerShare*c.amount[r]/float64(c.alerts[r])) {
 				c.peers[r]++
 			}
 		}
@@ -122,20 +123,20 @@ func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []ui
 // business, regardless of amounts.
 func (c *contactStats) crowded(r role) bool { return c.others >= minCrowd && c.others > c.alerts[r] }
 
-// routine reports whether enough ordinary accounts trade amounts comparable to the alerts'; see
-// [Party.Alike].
+// routine reports whether the counterparty, in role r, treats enough ordinary accounts much as it
+// treats alerts. [Party.Alike] gives the exact rule.
 func (c *contactStats) routine(r role) bool {
 	return c.peers[r] >= minPeers && c.peers[r] >= c.alerts[r]
 }
 
-// common implements [Party.Common].
+// common reports whether the counterparty looks like an employer or shop; see [Party.Common].
 func (c *contactStats) common(r role) bool { return c.crowded(r) || c.routine(r) }
 
 // alert returns account's index among the alerts, or a negative number if it is not an alert.
 func (n *network) alert(account uint32) int { return int(n.places[account]) - 1 }
 
-// isSignificant reports whether f is a significant share of the turnover of alert, its payer or
-// payee.
+// isSignificant reports whether f makes up a significant share of an alert's turnover. alert is the
+// account number of f's payer or payee.
 func (n *network) isSignificant(f Flow, alert uint32) bool {
 	return f.Amount >= significant*n.turnover[n.alert(alert)]
 }

@@ -7,9 +7,9 @@ import (
 	"riskprop/party/human"
 )
 
-// CompareClocks returns how far the local clock is ahead of the log's, as a duration and as a
-// message. logTime was requested between the local times before and after. Any value in that
-// interval gives zero skew, so latency is not mistaken for skew.
+// CompareClocks returns how far the local clock is ahead of the log server's clock, as a duration
+// and as a message. The arguments before and after are local times taken around the request for
+// logTime. If logTime lies between them, the skew is zero, so latency is not mistaken for skew.
 func CompareClocks(before, logTime, after time.Time) (skew time.Duration, text string) {
 	direction := "ahead of"
 	switch {

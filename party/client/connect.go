@@ -69,8 +69,8 @@ func openLog(
 }
 
 // checkExists returns an error if the servers report that log is missing, which they reveal only to
-// parties in the log's account. Other failures are ignored, because the caller's later requests
-// retry.
+// parties in the log's NATS account. Other failures are ignored, because the caller's later
+// requests are retried.
 func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -209,8 +209,8 @@ func (c *Client) connectOnce(ctx context.Context, cfg jet.Config) (*jet.Log, fun
 	return log, func() {}, err
 }
 
-// cancelCause returns the reason why ctx is done, joined with last unless last already wraps
-// ctx.Err().
+// cancelCause returns context.Cause(ctx) joined with the most recent error, last. That error is
+// omitted if it already wraps ctx.Err().
 func cancelCause(ctx context.Context, last error) error {
 	if errors.Is(last, ctx.Err()) {
 		return context.Cause(ctx)
@@ -218,8 +218,9 @@ func cancelCause(ctx context.Context, last error) error {
 	return errors.Join(context.Cause(ctx), last)
 }
 
-// KeyTimeout is how long a command that reads a key waits for the servers. dialPause is the
-// interval between connection attempts.
+// KeyTimeout is how long to wait for unavailable servers when reading a key share, replaying a
+// bank's side in an audit, or doing a dry run. dialPause is the interval between connection
+// attempts.
 const (
 	KeyTimeout = 30 * time.Second
 	dialPause  = 500 * time.Millisecond

@@ -14,12 +14,14 @@ import (
 // subset of the month's members. It examines the first-round heads, whose transcripts commit to a
 // roster.
 //
-// The first roster to be signed by all its members wins, so later heads cannot change the result.
-// Until then, the roster with the most signatures from the month's invited members leads. A roster
-// agreed in start events needs no heads, and can be outvoted only by more heads than malicious
-// parties could sign. Ties go to the roster agreed first, then the invited one, then the newest.
+// The first roster to be signed by all its members is chosen, so later heads cannot change the
+// result. If there is none yet, each head from one of the month's invited members is a vote for its
+// roster. A roster that all its members proposed in start events gets extra votes equal to the
+// threshold, so malicious parties alone cannot outvote it. Ties go to the earliest such roster,
+// then to the invitation's roster for the month, then to the newest.
 //
-// As a last resort, it returns a subset that the terms forbid, so that an audit can reject it.
+// If no permitted roster was signed or proposed by all its members, ConsortiumOf may return a
+// subset that the terms forbid, so that an audit can reject the session.
 func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id string) (*config.Consortium, error) {
 	invited := c.Invited(id)
 	best := cmp.Or(invited, c)
@@ -59,8 +61,8 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 	return leading, nil
 }
 
-// elect returns the first candidate to be signed by all its members, and true. If there is none, it
-// returns the candidate with the most support, and false.
+// elect returns the first candidate whose members have all signed one of heads, and true. If there
+// is none, it returns the candidate ranked highest by [candidate.support], and false.
 func elect(candidates []candidate, heads []bus.Record, invited *config.Consortium) (*config.Consortium, bool) {
 	candidates = slices.Clone(candidates)
 	for _, r := range heads {
@@ -96,8 +98,8 @@ func (c *candidate) add(r bus.Record) {
 	}
 }
 
-// support returns c.baseSupport plus the number of signers that belong to invited. If invited is
-// nil, all signers are counted.
+// support returns the votes for c: c.baseSupport plus one for each signer that is a member of the
+// invited consortium. If invited is nil, all signers are counted.
 func (c *candidate) support(invited *config.Consortium) (n int) {
 	for _, name := range c.signers {
 		if invited == nil || slices.Contains(invited.Roster().Names(), name) {

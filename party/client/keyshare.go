@@ -101,7 +101,9 @@ func (c *Client) replay(ctx context.Context, log bus.Log, session string) (confi
 	if errors.Is(err, node.ErrIncomplete) {
 		return config.KeyShare{}, unfinished
 	}
-	if errors.Is(err, party.ErrMissing) { // not wrapped: the session that needs the key is not at fault
+	// Do not wrap err: the missing data belongs to the key generation, and callers must not
+	// attribute it to the session that needs the key.
+	if errors.Is(err, party.ErrMissing) {
 		return config.KeyShare{}, fmt.Errorf("cannot recover the key from the log: %s: "+
 			"ask the operator whether the servers have lost data, or import a backup with riskprop key import", err)
 	}
@@ -125,8 +127,9 @@ func (c *Client) CheckKeySession(ctx context.Context, log bus.Log, session strin
 	return nil
 }
 
-// manifestOfKey returns the key generation manifest that this member signed in session. If there is
-// none, it checks the other members' manifests to distinguish errOtherRoster from bus.ErrNone.
+// manifestOfKey returns the key generation manifest that this member signed in session, or
+// bus.ErrNone if there is none. The error instead wraps errOtherRoster if the session has a
+// different roster, according to this member's manifest or, failing that, another member's.
 func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string) (schema.KeygenManifest, error) {
 	own, err := c.manifestOf(ctx, log, c.Config.Name, session)
 	manifest := own

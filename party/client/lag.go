@@ -26,9 +26,9 @@ const (
 // ErrLagging means that readers do not see every head that the members have signed.
 var ErrLagging = errors.New("this view of the log may be incomplete")
 
-// CheckLag verifies that each member's last signed head in each of sessions has reached the common
-// stream. It warns about missing heads, and returns an error wrapping ErrLagging if any belongs to
-// a member not in ignore.
+// CheckLag verifies that each member's last signed head in each of the given sessions has reached
+// the common stream, which merges all members' heads. It warns about missing heads, and returns an
+// error wrapping ErrLagging unless all their senders are listed in ignore.
 func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, sessions ...string) error {
 	var lagging []string
 	for _, session := range sessions {
@@ -55,8 +55,8 @@ func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, se
 	return nil
 }
 
-// Lags reports whether the last signed head of any of members is missing from the common stream,
-// and warns if so.
+// Lags reports whether the log's common stream may be missing the last signed head of any of the
+// given members, and warns if so.
 func (c *Client) Lags(ctx context.Context, log *jet.Log, members []string) (bool, error) {
 	v, err := readView(ctx, log, AnySession)
 	if err != nil {
@@ -109,7 +109,9 @@ func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (boo
 		return false, nil
 	case err != nil:
 		c.Notify(Warning, "cannot verify that the log delivers all heads of %s: %v", name, err)
-		return v.senders[name], nil // a new member has no stream until "riskprop log create" is run
+		// Report a lag only if the member is known to have sent heads, since a new member has no
+		// stream until "riskprop log create" is run.
+		return v.senders[name], nil
 	}
 	_, verifyErr := schema.Open(subject, data, c.roster())
 	for i := 0; wait && verifyErr == nil && i < lagChecks && !v.heads[subject]; i++ {

@@ -34,7 +34,7 @@ func MonthTerms(t config.Terms) month.Terms {
 }
 
 func attemptManifest(t config.Terms, id string, absent schema.Members) schema.PropagateManifest {
-	// Neither call can fail: the fold selects only rosters that the terms allow, and
+	// Neither call can fail: month.Fold selects only rosters that the terms allow, and
 	// ParseInvitation has validated the manifest.
 	consortium, _ := t.Without(absent)
 	manifest, _ := t.Session.Renamed(id).PropagateManifest(consortium, [32]byte{})
@@ -116,8 +116,8 @@ func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*
 		absent, _ := m.Absent(slot.Session)
 		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session, absent).Fields())
 	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
-		// Not fatal, since a replica may be lagging. The session's first round waits for the
-		// manifest and validates it.
+		// An unreadable manifest is not fatal here, since a server replica may be lagging. The
+		// session's first round waits for the manifest and validates it.
 	default:
 		return nil, err
 	}

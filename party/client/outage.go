@@ -22,7 +22,8 @@ type outageReporter struct {
 }
 
 // tick polls the outage state and reports it when needed, ignoring outages shorter than a second.
-// It logs at info level so that a terminal does not show both the log entry and the event.
+// It logs at info rather than warning level, so that a terminal does not show the outage twice, as
+// a log entry and as an event.
 func (r *outageReporter) tick(now time.Time) {
 	outage, out := r.outage()
 	switch {
@@ -54,7 +55,8 @@ func (r *outageReporter) report(now time.Time, outage jet.Outage) {
 	r.Notify(Outage, format, now.Sub(r.since).Round(time.Second), detail)
 }
 
-// ReportOutages polls current once a second and emits Outage events until stop is called.
+// ReportOutages calls the function current once a second and emits Outage events, until stop is
+// called or ctx is done.
 func (h Hooks) ReportOutages(ctx context.Context, current func() (jet.Outage, bool)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &outageReporter{Hooks: h, outage: current}

@@ -13,8 +13,8 @@ import (
 	"riskprop/schema"
 )
 
-// Owner returns the identity that marks a consortium's logs as its own. files holds the parsed
-// invitation or consortium file, and any earlier versions.
+// Owner returns the data used to tell a consortium's logs from those of other consortia. files
+// holds the parsed invitation or consortium file, and any earlier versions.
 func Owner(files ...*config.Consortium) *jet.Owner {
 	owner := new(jet.Owner)
 	var rosters []*schema.Roster
@@ -47,14 +47,15 @@ func keyID(key []byte) string {
 	return hex.EncodeToString(digest[:8])
 }
 
-// ownerOf returns the expected owner of p's log. It returns nil outside a shared account, because
-// members cannot inspect streams there. It also returns nil if the consortium file is unreadable:
-// commands that write will already have failed, and commands that read may use a different file.
+// ownerOf returns the expected owner of p's log. It returns nil unless the parties share a NATS
+// account, because members cannot otherwise inspect streams. It also returns nil if the consortium
+// file is unreadable. In that case, commands that write have already failed, and read-only commands
+// may be using a different file.
 func ownerOf(p *config.Party) *jet.Owner {
 	if !p.SharedAccount {
 		return nil
 	}
-	if p.Invitation != nil { // already parsed
+	if p.Invitation != nil { // no need to read the consortium file again
 		c := p.Invitation.Consortium()
 		c.Invitation = p.Invitation
 		return Owner(c)

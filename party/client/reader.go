@@ -9,10 +9,10 @@ import (
 	"riskprop/schema"
 )
 
-// Reader wraps log for reading sessions of any roster. A log has no streams for members who left
-// before it began or joined after it ended, and requests to missing streams time out. The wrapper's
-// Get therefore requests a first-round head only if the common stream already has one from that
-// sender.
+// Reader wraps log to avoid timeouts when reading sessions with past or future members. A log has
+// no streams for members who left before it began or joined after it ended, and requests to missing
+// streams time out. The wrapper's Get therefore requests a first-round head only if the common
+// stream already has one from that sender, and otherwise returns [bus.ErrNone].
 func Reader(log bus.Log) bus.Log { return &reader{Log: log} }
 
 type reader struct {

@@ -10,8 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// TermsOf returns the terms from each edition of the invitation under which session id is a valid
-// attempt, newest first.
+// TermsOf returns the distinct terms, across all editions of the invitation, under which session id
+// is a valid attempt. The newest come first.
 func TermsOf(c *config.Consortium, id string) []config.Terms {
 	month := c.Invitation.MonthOf(id)
 	if c.Invited(month) == nil {
@@ -68,9 +68,10 @@ func agreedRosters(history []config.Terms, starts []bus.Record, id string) (foun
 	return found
 }
 
-// signedSubsets returns the reduced rosters that every remaining member has signed in a first-round
-// head, split by whether the terms allow them. It omits forbidden rosters small enough to consist
-// entirely of malicious parties.
+// signedSubsets finds the rosters that omit some of the month's members and that all the remaining
+// members have signed in first-round heads. It splits them by whether the terms allow that many
+// absences. A forbidden roster is dropped if it is small enough to consist entirely of malicious
+// parties.
 func signedSubsets(history []config.Terms, heads []bus.Record, id string) (allowed, forbidden []candidate) {
 	for _, t := range history {
 		roster := t.Consortium.Roster()

@@ -13,11 +13,12 @@ import (
 	"riskprop/party/month"
 )
 
-// firstRow is the earliest month from which gaps are filled with empty rows, which bounds their
-// number.
+// firstRow is the earliest month that can get a row merely to fill a gap. It limits the number of
+// empty rows.
 const firstRow = "2000-01"
 
-// The states of a month, besides heads.StatusFailed, heads.StatusUnverified and heads.StatusLost.
+// Values of Row.State. The field may also be heads.StatusFailed, heads.StatusUnverified or
+// heads.StatusLost.
 const (
 	StateDone    = "done"
 	StateOpen    = "open"
@@ -47,7 +48,7 @@ type Row struct {
 	Released   map[string]int // number of scores released to each bank, summed over all runs
 	AtMost     bool
 	Incomplete bool  // whether Runs and Released may be missing some runs
-	Deviations texts // deviations of the month and its sessions
+	Deviations texts // problems found in the month and its sessions
 	Sessions   []*Entry
 
 	Agreed config.Terms // the month's terms in the latest edition
@@ -92,9 +93,10 @@ func (b *builder) setPeriod() {
 	}
 }
 
-// rowMonths returns the months that get a row: every month from the first through the previous
-// calendar month, plus later ones that several banks have begun or reported ready for. If the
-// invitation names no first month, rows start at the earliest such activity.
+// rowMonths returns the months of the register's period that may get a row, possibly with
+// duplicates. They run from the invitation's first month through the previous calendar month. Any
+// other month is added if several banks began it or reported ready for it, or if one of its
+// sessions was lost. If the invitation names no first month, such activity determines the start.
 func (b *builder) rowMonths(entries []*Entry) []string {
 	last := b.lastMonth()
 	var months []string
@@ -129,8 +131,8 @@ func (b *builder) rowMonths(entries []*Entry) []string {
 
 func (b *builder) lastMonth() string { return dates.LastMonth(b.Now()) }
 
-// readyBanks returns the banks that offered to run the named month, and whether they outnumber the
-// threshold.
+// readyBanks returns the banks that offered to run the named month, and whether their number
+// exceeds the consortium's threshold.
 func (v *Survey) readyBanks(name string) (banks []string, credible bool) {
 	return v.witnesses(name, v.byMonth[name], func(s statement) bool { return month.Waits(s.State) })
 }
@@ -184,8 +186,8 @@ func (b *builder) basisOf(r *Row) string {
 	return BasisLog
 }
 
-// setState sets r.State, considering only the repeat if the month has one. A missing result becomes
-// a deviation once the month can no longer run.
+// setState sets r.State. If the members agreed to repeat the month, sessions from before the repeat
+// are ignored. A missing result is recorded as a deviation once the month can no longer run.
 func (b *builder) setState(r *Row, t config.Terms) {
 	subject, sessions := r.Month, r.Sessions
 	if b.survey.isRepeated(r.Month) {

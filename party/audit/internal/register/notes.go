@@ -42,8 +42,8 @@ func (b *builder) addCaveats() {
 	}
 }
 
-// addSessionNotes adds notes listing the sessions with weak keys and the runs with no export to
-// replay.
+// addSessionNotes adds notes listing the sessions that used weak keys, and the runs that cannot be
+// replayed because no valid export was supplied.
 func (b *builder) addSessionNotes(entries []*Entry) {
 	var weak, unexported []string
 	for _, e := range entries {

@@ -25,7 +25,7 @@ type Source struct {
 	Log      bus.Log
 	IsExport bool
 	Sessions []party.Session   // exported sessions; set only for exports
-	Events   []bus.Record      // members' events; set only for exports that state their terms
+	Events   []bus.Record      // signed month events from an export that includes its terms
 	Saved    *evidence.Summary // file summary; set only for saved heads
 
 	begun      map[string]bool // IDs of sessions with a round 0 head
@@ -33,12 +33,12 @@ type Source struct {
 	lastStored time.Time       // when the last round 0 head, event or note was stored
 }
 
-// Survey collects sessions and banks' statements from its sources' round 0 heads and manifests,
-// without replaying them.
+// Survey is an index of the sessions and the banks' statements found in a set of sources. It is
+// built from round 0 heads and manifests, without replaying any session.
 type Survey struct {
 	known              *config.Consortium
 	logs               []*Source // live logs and saved heads
-	entries            []*Entry  // one for each copy of a session
+	entries            []*Entry  // one per session per source
 	copies             map[evidence.Name][]*Entry
 	statements         []statement
 	byMonth, bySession map[string][]statement
@@ -46,8 +46,8 @@ type Survey struct {
 	histories          map[string][]config.Terms // cached results of History, by month
 }
 
-// statement is an event with a verified bank signature. A ready note is stored as a statement with
-// no edition.
+// statement is a bank's report of its progress in a month, whose signature has been verified. It
+// comes from a month event or a [schema.NoteReady] note; for a note, Edition is zero.
 type statement struct {
 	schema.MonthEvent
 	from   string
@@ -148,9 +148,12 @@ func (v *Survey) addStatement(s statement) {
 	v.bySession[s.Session] = append(v.bySession[s.Session], s)
 }
 
-// witnesses returns the members of month that have a matching statement in list. credible reports
-// whether they outnumber the threshold, in which case at least one is honest.
-func (v *Survey) witnesses(month string, list []statement, matches func(statement) bool) (names []string, credible bool) {
+// witnesses returns the banks that are members in month and have a statement in list that satisfies
+// matches. credible reports whether their number exceeds the threshold, in which case at least one
+// is honest.
+func (v *Survey) witnesses(
+	month string, list []statement, matches func(statement) bool,
+) (names []string, credible bool) {
 	c := v.known.Invited(month)
 	if c == nil {
 		return nil, false
@@ -167,14 +170,15 @@ func (s statement) hasSentScores() bool {
 	return s.State == schema.MonthSent || s.State == schema.MonthDone
 }
 
-// confirmsRun reports whether more than a threshold of banks stated that they sent scores in
-// session id.
+// confirmsRun reports whether the number of members who say they sent scores in session id exceeds
+// the threshold.
 func (v *Survey) confirmsRun(month, id string) bool {
 	_, credible := v.witnesses(month, v.bySession[id], statement.hasSentScores)
 	return credible
 }
 
-// statedRuns returns one statement for each session in which the members confirm a run.
+// statedRuns returns one statement for each session in which more than the threshold number of
+// members say they sent scores.
 func (v *Survey) statedRuns() (runs []statement) {
 	for _, id := range slices.Sorted(maps.Keys(v.bySession)) {
 		byMonth := make(map[string][]statement) // grouped because a malicious party can claim any month
@@ -192,8 +196,8 @@ func (v *Survey) statedRuns() (runs []statement) {
 	return runs
 }
 
-// keySource returns a source from which the key generation session key can be replayed, choosing
-// preferred if possible.
+// keySource returns a live log or export that contains the given key generation session. It returns
+// the preferred source if that qualifies, or if no source does.
 func (v *Survey) keySource(key party.Session, preferred *Source) *Source {
 	found := preferred
 	for _, e := range v.copies[evidence.Name{Protocol: key.Proto, Session: key.ID}] {

@@ -115,11 +115,11 @@ func (e *Entry) retiredKeys(t config.Terms) (names []string) {
 	return names
 }
 
-// countRuns returns the session IDs of a month's runs, the run limit (0 if unlimited), and a
-// deviation if it is exceeded.
+// countRuns returns the session IDs of a month's runs and the number of runs allowed (0 if
+// unlimited). It also returns a deviation if there were too many runs.
 func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, deviations texts) {
 	limit = t.MaxRuns
-	var own []int // run limit in each run's own terms
+	var own []int // for each run, the run limit in the terms that it followed
 	for _, e := range entries {
 		if e.Run {
 			runs = append(runs, e.Session)
