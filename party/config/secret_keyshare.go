@@ -24,8 +24,8 @@ type KeyShare struct {
 	Share    *big.Int // secret share of the decryption key
 }
 
-// Format writes only the member and the session, whatever the verb, so that no secret is printed by
-// mistake.
+// Format implements [fmt.Formatter]. For every verb it prints only the member's name and the
+// session ID, so that the share is not printed by mistake.
 func (k KeyShare) Format(f fmt.State, _ rune) {
 	_, _ = fmt.Fprintf(f, "the key share of %s from session %s", k.Name, k.Session)
 }
@@ -37,9 +37,12 @@ func WriteKeyShare(path string, share KeyShare, passphrase []byte) error {
 	return writeEncrypted(path, text, passphrase, scrypt.WorkFactor)
 }
 
-// ReadKeyShare reads and decrypts a key share file. It checks that the owner is in roster, that the
-// manifest and key are valid and consistent with each other and with roster, that the key matches
-// its ID, and that the share is the owner's share of that key.
+// ReadKeyShare reads and decrypts a key share file. It checks that:
+//
+//   - the share's owner is in roster
+//   - the manifest and key are valid, and consistent with each other and with roster
+//   - the key matches its ID
+//   - the share is the owner's share of that key
 func ReadKeyShare(path string, passphrase []byte, roster *schema.Roster) (KeyShare, error) {
 	data, err := readEncrypted(path, "riskprop key export")
 	if err != nil {
@@ -67,8 +70,8 @@ func CheckEncryptedShare(path string) error {
 	return err
 }
 
-// readEncrypted reads an encrypted file without decrypting it. If the file is not encrypted, the
-// error tells the user to get one from command.
+// readEncrypted reads an encrypted file without decrypting it. command names the riskprop command
+// that creates such files; the error suggests it if the file is not encrypted.
 func readEncrypted(path, command string) ([]byte, error) {
 	data, err := readFile(path, nil)
 	if err != nil {
@@ -101,8 +104,8 @@ func (k KeyShare) marshal() []byte {
 	return append(k.Share.Append(text, 16), '\n')
 }
 
-// parseKeyShare parses a decrypted key share file. The key holds only its parameters and is
-// unusable until complete is called.
+// parseKeyShare parses a decrypted key share file. The result's Key is not initialized, and must
+// not be used until [KeyShare.complete] has succeeded.
 func parseKeyShare(file string, data []byte) (KeyShare, error) {
 	m := parseSecret(file, data, "name", "session", "roster", "key_bits", "threshold", "kappa", "batch", "trial_to",
 		"deadline", "key", "n", "h_s", "y", "verification", "share")

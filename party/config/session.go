@@ -16,17 +16,19 @@ import (
 	"riskprop/schema"
 )
 
-// Defaults for the optional fields of a session file.
+// Defaults for the optional fields of a session file, and the minimum secure key size.
 const (
 	DefaultKeyBits    = 2048
-	SecureKeyBits     = 2048    // shorter keys are for tests
+	SecureKeyBits     = 2048    // smallest key size considered secure; shorter keys are for tests
 	DefaultKappa      = 80      // statistical security of the key generation in bits
 	defaultBatch      = 384     // candidate moduli per key generation attempt; see below
 	defaultTrialTo    = 1 << 17 // upper bound for trial division; see below
-	DefaultScoreBits  = 32      // fixed-point bits of an initial score
-	DefaultWeightBits = 32      // fixed-point bits of a weight
+	DefaultScoreBits  = 32      // fractional bits of an initial score
+	DefaultWeightBits = 32      // fractional bits of a weight
 
-	DefaultMaxEdges = 1 << 22 // edge limit per pair of banks in version 1; later versions use schema.MaxEdges2
+	// DefaultMaxEdges is the default limit on edges between two banks in a version 1 session. Later
+	// versions default to [schema.MaxEdges2].
+	DefaultMaxEdges = 1 << 22
 	defaultGrace    = time.Minute
 )
 
@@ -34,19 +36,19 @@ const (
 // based on measurements with three parties in one process on two cores. Parties built with
 // different defaults can share a session only if its file sets both values.
 //
-// Trial division: the factors p and q of a candidate have no prime factor up to B1, which is 313
-// for 2048-bit keys. A fraction (ln B1/ln B2)² of the candidates survives trial division up to B2.
-// The table shows the CPU time per candidate in ms, summed over all parties, for 2048-bit keys
-// (3072-bit keys in parentheses):
+// Trial division: by construction, the factors p and q of a candidate modulus have no prime factor
+// up to a bound B1, which is 313 for 2048-bit keys. A fraction (ln B1/ln B2)² of the candidates
+// survives trial division up to a higher bound B2. The table shows the CPU time per candidate in ms
+// by backend and B2, summed over all parties, for 2048-bit keys (3072-bit keys in parentheses):
 //
 //	               up to 2^16   up to 2^17    up to 2^18    up to 2^19
 //	ADX            0.9          1.0 (2.5)     0.9 (2.4)     1.0
 //	AVX512-IFMA    0.38         0.35 (0.72)   0.35 (0.69)   0.37
 //
-// Batch size: finding a key takes 4,690 candidates (9,100 for 3072 bits). Large batches waste work:
-// on average half a batch is tested after the successful candidate, and another has already been
-// prepared. Small batches need more attempts, at two rounds each. With AVX512-IFMA a key takes 2.2
-// s of CPU time, or 3 % less with 640 candidates per batch.
+// Batch size: finding a key takes 4,690 candidates on average (9,100 for 3072 bits). Large batches
+// waste work: about half a batch is tested after the successful candidate, and the next batch has
+// already been prepared. Small batches need more attempts, at two rounds each. With AVX512-IFMA and
+// the default batch size, a key takes 2.2 s of CPU time. Batches of 640 would save 3 %.
 
 // Session holds the session parameters, which are the same for all parties. It must be created by
 // [Parameters.Session], [LoadSession] or [ParseSession].
@@ -63,16 +65,21 @@ type Session struct {
 
 	Warnings []string // warnings about valid but possibly unintended settings
 
-	// The following monthly terms are covered by [Terms.Digest] rather than by the manifest.
+	// StartBy, Ceilings and MeanScore are not in the manifest. In a monthly run, members agree on
+	// them through [Terms.Digest].
 	StartBy  time.Time      // time after which the month may run without late members; zero means never
 	Ceilings map[string]int // maximum number of accounts each member may announce; nil if not agreed
 	// MeanScore, if non-zero, is the mean to which a monthly run scales the initial scores. A
-	// standalone session only checks it.
+	// standalone session does not scale them, but warns if their mean is too far from this value.
 	MeanScore float64
 
-	file      string                   // file name for error messages
-	keygen    schema.KeygenManifest    // Roster is unset; Threshold is 0 if the file omits it
-	propagate schema.PropagateManifest // Roster and Key are filled in by PropagateManifest
+	file string // file name for error messages
+	// keygen holds the parameters of a key generation. Its Roster is unset, and its Threshold is 0
+	// if the file omits the threshold.
+	keygen schema.KeygenManifest
+	// propagate holds the parameters of a propagation. [Session.PropagateManifest] returns a copy
+	// with the roster and key filled in.
+	propagate schema.PropagateManifest
 
 	ceilingKeys []*token.Token // member names under max_accounts, kept for error positions
 }
@@ -85,7 +92,8 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		"leave_out", "outside", "min_sources", "covers", "max_runs", "mismatch", "max_unmatched", "randomizer",
 		"disclosure", "max_accounts", "max_edges", "grace", "start_by",
 		"method", "min_amount", "noise", "open_share", "alert_share", "mean_score"}
-	m := open(&document{file: file, maxVersion: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
+	m := open(&document{file: file, maxVersion: schema.ManifestVersion3}, data,
+		slices.Concat(common, keygen, propagate))
 	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
 	m.require("kind")
 	s.Kind = m.choice("kind", schema.Keygen, schema.Propagate)
@@ -141,7 +149,7 @@ func (m *mapping) count32Or(key string, fallback uint32) uint32 {
 	return m.count32(key)
 }
 
-// keygen reads the fields of a key generation.
+// keygen reads the session file's key generation parameters.
 func (m *mapping) keygen() schema.KeygenManifest {
 	k := defaultKeygen()
 	k.KeyBits, k.Threshold = m.keySize()
@@ -162,7 +170,7 @@ func (m *mapping) keySize() (bits, threshold uint32) {
 	return bits, threshold
 }
 
-// propagate reads the fields of a propagation.
+// propagate reads the session file's propagation parameters into p and validates them.
 func (m *mapping) propagate(p *schema.PropagateManifest) {
 	if p.OwnKey() {
 		m.forbid("a session of version 3 generates its own key: remove the line", "key_session")
@@ -250,8 +258,8 @@ func (m *mapping) deltas() []float64 {
 	return deltas
 }
 
-// iterations reads the number of iterations. If delta is a list, listed is its length, and the
-// field may be missing.
+// iterations reads the "iterations" field. listed is the length of the "delta" list, or 0 if delta
+// is not a list. Given a list, the field is optional but must match its length.
 func (m *mapping) iterations(listed int) int {
 	if listed > 0 && !m.has("iterations") {
 		return listed

@@ -38,7 +38,8 @@ func (s *Session) KeySession() string {
 	return s.propagate.KeySession
 }
 
-// Propagation returns the parameters of a propagation, without the key.
+// Propagation returns the session's propagation manifest without filling in the roster or key ID.
+// It returns an error for a key generation session.
 func (s *Session) Propagation() (schema.PropagateManifest, error) {
 	if s.Kind != schema.Propagate {
 		return schema.PropagateManifest{}, fmt.Errorf("%s: this is a key generation session: "+
@@ -78,7 +79,7 @@ func (s *Session) check(kind string) error {
 		return errors.New("a config.Session literal has no parameters: use Parameters.Session or config.LoadSession")
 	case s.Kind != kind:
 		return fmt.Errorf("%s: session kind is %s, expected %s", s.file, s.Kind, kind)
-	case s.Version != version: // the rollback guard depends on Version
+	case s.Version != version: // detection of a rolled-back log relies on s.Version
 		return errors.New("the session's Version or Kind was changed: set them in the session file")
 	case s.Grace < 0:
 		return fmt.Errorf("the session's Grace must not be negative, got %v", s.Grace)

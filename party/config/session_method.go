@@ -21,9 +21,9 @@ func useNeighbourhood(p *schema.PropagateManifest) {
 	p.WeightBits = neighbourhoodWeightBits
 }
 
-// useAlerts sets p.AlertShare and lowers the default precision of scores and weights, since alert
-// values have only 26 fractional bits. Call it after selecting the method. See PROTOCOL.md, section
-// 4.
+// useAlerts sets p.AlertShare and lowers the default precision of scores and weights, since the
+// values by which alerts are ranked have only 26 fractional bits (PROTOCOL.md, section 4). Call it
+// after selecting the method.
 func useAlerts(p *schema.PropagateManifest, share uint32) {
 	p.AlertShare = share
 	p.ScoreBits, p.WeightBits = 24, 28
@@ -32,7 +32,7 @@ func useAlerts(p *schema.PropagateManifest, share uint32) {
 	}
 }
 
-// method reads the method, its periods, and the limits on disclosure.
+// method reads the fields method, periods, alert_share, min_amount, noise and open_share into p.
 func (m *mapping) method(p *schema.PropagateManifest) {
 	if !schema.VersionFeatures(p.Version).Extended {
 		m.forbid("this needs version: 2 at the top of the file",

@@ -54,8 +54,8 @@ func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	return ParseSession(file, bytes.ReplaceAll(data, []byte(monthPlaceholder), []byte(month)))
 }
 
-// missingFileHint returns an error suffix suggesting a correction to a nonexistent session file
-// path, or "".
+// missingFileHint suggests a correction for a session file path that does not exist. It returns
+// text to append to the error, or "" if it has no suggestion.
 func missingFileHint(path string) string {
 	if at := strings.LastIndex(path, "@"); at >= 0 && store.Exists(path[:at]) {
 		return fmt.Sprintf(": specify the month as in %s@2026-11 or %s@last", path[:at], path[:at])

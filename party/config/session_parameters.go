@@ -24,9 +24,11 @@ type Parameters struct {
 	// score that comes from the account's payers. The default is three iterations of 0.8.
 	Delta []float64
 
-	LeaveOut       []string // payment kinds to exclude, such as wages
-	ReferenceRules bool     // exclude own funds from income, and let scores of accounts without income decay
-	IgnoreOutside  bool     // exclude money from non-member banks from income
+	LeaveOut []string // payment kinds to exclude, such as wages
+	// ReferenceRules excludes own funds, such as cash deposits, from an account's income, and lets
+	// the scores of accounts without income decay.
+	ReferenceRules bool
+	IgnoreOutside  bool // do not count money from non-member banks as income
 
 	// Method is [schema.Flow], the default, or [schema.Neighbourhood]. The latter requires a single
 	// period and cannot be combined with Delta, ReferenceRules or IgnoreOutside.
@@ -46,8 +48,8 @@ type Parameters struct {
 
 	// Covers identifies the input data, such as 2026-11. A bank refuses to send scores in more than
 	// MaxRuns sessions with the same Covers, because each session reveals more. If MaxRuns is 0,
-	// any limit from earlier sessions still applies. A local run uses fresh identities, so it
-	// always counts as the first.
+	// any limit from earlier sessions still applies. A local run uses fresh identities, so earlier
+	// runs do not count towards its limit.
 	Covers  string
 	MaxRuns uint32
 
@@ -67,7 +69,7 @@ func defaultPropagate() schema.PropagateManifest {
 		MaxEdges: schema.MaxEdges2, Grace: uint32(defaultGrace / time.Second)}
 }
 
-// Deltas returns Delta, or its default.
+// Deltas returns p.Delta. If that is empty, the flow method defaults to three iterations of 0.8.
 func (p Parameters) Deltas() []float64 {
 	if len(p.Delta) == 0 && p.Method != schema.Neighbourhood {
 		return []float64{0.8, 0.8, 0.8}
@@ -98,9 +100,9 @@ func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 	return m, m.Validate(banks)
 }
 
-// Propagate returns a propagation manifest for the given number of periods. The roster and key are
-// unset, and in protocol 6 a zero threshold is not yet replaced by its default. Errors name the
-// parameter to change.
+// Propagate returns a propagation manifest for the given number of periods, with the roster and key
+// unset. If p.AlertShare is set, the manifest includes p.Threshold as given, even if it is 0.
+// Errors name the parameter to change.
 func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	m, rules := defaultPropagate(), p.Rules()
 	m.Periods = uint32(periods)
@@ -161,7 +163,9 @@ func (p Parameters) Session(id string, periods int) (*Session, error) {
 	if p.HubLimit > 0 {
 		return nil, errors.New("each bank chooses its own hub limit: move HubLimit from Parameters to config.Party")
 	}
-	if _, err := p.Keygen(schema.MaxMembers); err != nil { // the threshold is checked again with the consortium
+	// The number of banks is not known yet, so the threshold is checked again against the
+	// consortium later.
+	if _, err := p.Keygen(schema.MaxMembers); err != nil {
 		return nil, err
 	}
 	m, err := p.Propagate(periods)

@@ -15,14 +15,15 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Limits on YAML input. Valid files stay far below them.
+// Limits on YAML input. Typical files stay far below them.
 const (
 	maxFile   = 64 << 10 // file size in bytes
 	maxTokens = 8192
 	maxNested = 4 // nesting depth of brackets and braces
 
-	// These two limits apply to mapping files. The parser stores the path of every node, so its
-	// memory use grows with key length and depth.
+	// maxKey and maxIndent apply only to files parsed with mapLimits: export mappings and lists of
+	// bank codes. The parser stores the path of every node, so its memory use grows with key length
+	// and depth.
 	maxKey    = 200 // key length in bytes
 	maxIndent = 24
 )
@@ -102,8 +103,8 @@ func withCause(err error, data []byte) error {
 	return err
 }
 
-// plainSpace normalizes no-break spaces, common in text copied from web pages, and CR and CRLF line
-// endings, which the lexer miscounts.
+// plainSpace replaces no-break spaces, common in text copied from web pages, with ordinary spaces.
+// It also converts CR and CRLF to LF, since the lexer would otherwise miscount lines.
 var plainSpace = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ", "\u202f", " ")
 
 // isControl reports whether r is an ASCII control character other than tab, CR or LF.

@@ -160,7 +160,7 @@ func (m *mapping) refuse(key, why string) {
 	}
 }
 
-// forbid records an error if any of keys is present.
+// forbid records an error with the message why if any of the given keys is present.
 func (m *mapping) forbid(why string, keys ...string) {
 	for _, key := range keys {
 		if m.has(key) {
@@ -169,8 +169,8 @@ func (m *mapping) forbid(why string, keys ...string) {
 	}
 }
 
-// check records a non-nil err against the field. Secret files get a generic message, since err may
-// quote the value.
+// check records err, if non-nil, as an error in the field named key. Secret files get a generic
+// message, since err may quote the value.
 func (m *mapping) check(key string, err error) {
 	switch {
 	case err == nil:
@@ -371,8 +371,9 @@ func (m *mapping) mappings(key string, limit int, keys ...string) []*mapping {
 	return all
 }
 
-// verdict returns the document's first error, or else err prefixed with the file name. For a secret
-// file err must be nil, since it could quote a value.
+// verdict returns the first error recorded while parsing. If there is none, it returns err prefixed
+// with the file name, or nil if err is nil. For a secret file, callers must pass nil, since an
+// error could quote a value.
 func (m *mapping) verdict(err error) error {
 	switch {
 	case m.doc.err != nil:

@@ -18,8 +18,8 @@ var kinds = []struct{ key, description string }{
 	{"transactions", "a mapping, for --map"},
 }
 
-// checkKind detects a file of the wrong type, whose identifying key is not in keys. The error names
-// the actual type.
+// checkKind detects a configuration file of the wrong type. If top has an identifying key from
+// kinds that is not among the allowed keys, it returns an error naming the file's actual type.
 func checkKind(file string, top *ast.MappingNode, keys []string) error {
 	for _, kind := range kinds {
 		has := slices.ContainsFunc(top.Values, func(v *ast.MappingValueNode) bool {

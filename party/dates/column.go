@@ -24,8 +24,9 @@ type Column struct {
 	excluded map[string]bool    // layouts ruled out by some date in the column
 }
 
-// NewColumn returns a parser for a column containing values. layout is "unix" or a date layout,
-// which may omit the day. If it is empty, the order of day and month is inferred from values.
+// NewColumn returns a parser for a column with the given values. layout is "unix" or a date layout
+// such as DD.MM.YYYY or MM/YYYY. If layout is empty, the order of day and month is inferred from
+// the values.
 func NewColumn(layout string, values []string) *Column {
 	c := &Column{layout: layout, parsers: make(map[string]*Parser), excluded: make(map[string]bool)}
 	for _, text := range values {
@@ -46,7 +47,8 @@ func NewColumn(layout string, values []string) *Column {
 	return c
 }
 
-// candidates returns the layouts in which a text may be written.
+// candidates returns the layouts to try for text: c.layout if set, or else the layouts suggested by
+// the shape of text.
 func (c *Column) candidates(text string) []string {
 	if c.layout != "" {
 		return []string{c.layout}

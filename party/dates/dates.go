@@ -17,7 +17,7 @@ type Stamp struct {
 	Wall   time.Time      // wall-clock time as written, stored as if it were UTC
 	Timed  bool           // whether a time of day was given
 	Zone   *time.Location // nil if no known time zone was given
-	Unread bool           // whether there was trailing text other than a time or known zone
+	Unread bool           // whether unrecognized text followed the date or time
 }
 
 // dateForm matches dates of one layout.
@@ -50,11 +50,11 @@ type Parser struct {
 	forms  []dateForm
 	serial bool                      // treat numbers as spreadsheet serial dates
 	zones  map[string]*time.Location // cache of time zone lookups
-	Typed  bool                      // input is from a date-typed cell: accept ISO dates under any layout
+	Typed  bool                      // input is from a Parquet or xlsx date cell, so ISO dates are always accepted
 }
 
-// NewParser returns a parser for a layout such as DD.MM.YYYY, or for the layout "serial": the numbers
-// that spreadsheets store dates as.
+// NewParser returns a parser for a layout such as DD.MM.YYYY. The special layout "serial" selects
+// the day numbers that spreadsheets use to store dates.
 func NewParser(layout string) *Parser {
 	if layout == "serial" {
 		forms := []dateForm{yearFirst, dayAndName, nameAndDay}
@@ -131,7 +131,7 @@ func ParseUnix(text string) (Stamp, bool) {
 		}
 	}
 	seconds, _ := strconv.ParseFloat(text, 64)
-	if !(seconds >= 1e8 && seconds < 1e10) { // the range excludes YYYYMMDD dates, with or without a time of day
+	if !(seconds >= 1e8 && seconds < 1e10) { // the range excludes dates written as YYYYMMDD or YYYYMMDDhhmm[ss]
 		return Stamp{}, false
 	}
 	return Stamp{Wall: time.Unix(int64(seconds), 0).UTC(), Timed: true, Zone: time.UTC}, true
@@ -153,7 +153,7 @@ func parseSerial(text string) (Stamp, bool) {
 
 func isDigits(text string) bool { return strings.Trim(text, "0123456789") == "" }
 
-// parseISO is the fast path for the most common forms.
+// parseISO is a fast path for ISO 8601 dates and timestamps, the most common input.
 func parseISO(text string) (Stamp, bool) {
 	switch {
 	case len(text) < len(time.DateOnly) || text[4] != '-':
@@ -216,7 +216,7 @@ func (d *Parser) zone(text string) *time.Location {
 	} else if found := zoneOffset.FindStringSubmatch(text); found != nil {
 		zone = time.FixedZone("", intOrZero(found[1]+"60")*(60*intOrZero(found[2])+intOrZero(found[3])))
 	} else if strings.Contains(text, "/") {
-		name, _, _ := strings.Cut(text, " ")                                            // drop any abbreviation
+		name, _, _ := strings.Cut(text, " ")                                            // drop a suffix such as " CET"
 		zone, _ = time.LoadLocation(zoneWord.ReplaceAllStringFunc(name, spellZoneWord)) // nil for an unknown zone
 	}
 	if len(d.zones) < 1000 {

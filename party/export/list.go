@@ -39,12 +39,14 @@ var (
 	twoRows = regexp.MustCompile(`(?s)([,;|\t][^\r\n]*){2}[\r\n].*([,;|\t][^\r\n]*){2}|\x00`)
 	// backup matches the suffix of an editor's backup file.
 	backup = regexp.MustCompile(`(?i)(~|\.(bak|old|orig))$`)
-	// started and commit match the markers of a Databricks job.
+	// started and commit match the names of the files that Databricks writes when a job starts and
+	// commits.
 	started = regexp.MustCompile(`^_started_(vacuum)?\d+$`)
 	commit  = regexp.MustCompile(`^_committed_(vacuum)?\d+$`)
 	// protobuf matches the content of Athena's .metadata files, which has control characters.
 	protobuf = regexp.MustCompile(`(?s)^[\x00-\x1e].*[\x02-\x08\x0e-\x19\x1b]`)
-	// textPart matches the names of non-Parquet part files from Spark, BigQuery, Hive and Redshift.
+	// textPart matches the names of the numbered text files (part files) into which Spark,
+	// BigQuery, Hive and Redshift split a table.
 	textPart = regexp.MustCompile(`^(part-[\w-]+|.*0{6}\d{6}|00\d{4}_\d+|.*\d{4}_part_\d+)` +
 		`(\.c\d+)?(\.(csv|tsv|txt))?(\.(gz|zst))?$`)
 	// upload matches the suffixes that WinSCP, rclone, Aspera, Hadoop, gsutil and browsers give to
@@ -54,8 +56,8 @@ var (
 	// transient matches temporary files and lock files. It includes hidden names, which rsync,
 	// AzCopy and FTP servers use during transfers.
 	transient = regexp.MustCompile(`(?i)^\.|\.(te?mp|download|lock|lck)$|^_temporary$`)
-	// awsDownload matches the random suffix of an unfinished AWS CLI download. An all-digit suffix
-	// may be a date instead.
+	// awsDownload matches the eight random hex digits that the AWS CLI appends to an unfinished
+	// download. isUnfinished ignores a suffix of only decimal digits, which may be a date.
 	awsDownload = regexp.MustCompile(`(?i)\.(?:csv|tsv|txt|gz|zst|parquet|xlsx|json)\.([0-9a-f]{8})$`)
 )
 
@@ -72,15 +74,16 @@ type File struct {
 // List returns the files under dir in [fs.WalkDir] order. It follows symbolic links, skips non-data
 // files and does not parse tables.
 //
-// If an upload or job is unfinished, or part files do not match their manifest, List returns the
-// files, omitting those with temporary names, and an error wrapping [ErrUnfinished]. A missing dir
-// yields no files, but a dangling link is an error wrapping [fs.ErrNotExist]. If dir is a file, it
-// is listed as ".".
+// If an upload or job is unfinished, or a table's files do not match the job's manifest, List
+// returns both the files and an error wrapping [ErrUnfinished]. Files with temporary names are
+// omitted. A missing dir yields no files, but a dangling link is an error wrapping
+// [fs.ErrNotExist]. If dir is itself a data file, it is listed as ".".
 func List(dir string) ([]File, error) {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if isManifest(dir) || filepath.Base(dir) == symlinkManifestDir { // a shell glob can pass a manifest directly
+	// A shell glob can expand to a manifest. It holds no data, so only check the enclosing folder.
+	if isManifest(dir) || filepath.Base(dir) == symlinkManifestDir {
 		_, err := List(filepath.Dir(filepath.Clean(dir)))
 		return nil, err
 	}
@@ -124,7 +127,7 @@ func (l *listing) add(file, name string, parents []fs.FileInfo) error {
 		if _, err := os.Stat(filepath.Join(filepath.Dir(file), committed)); err != nil {
 			l.markUnfinished(file)
 		}
-	case upload.MatchString(info.Name()): // a shell glob can pass a partial file directly
+	case upload.MatchString(info.Name()): // an incomplete upload passed directly to List, as by a shell glob
 		l.markUnfinished(file)
 	case marker.MatchString(info.Name()), isTrigger(file), info.Size() == 0 && MayBeEmptyPart(info):
 	default:
@@ -185,7 +188,7 @@ func isTrigger(file string) bool {
 	return ok && len(text) <= maxTrigger && !twoRows.Match(text)
 }
 
-// readStart returns the first bytes of a regular file.
+// readStart returns up to maxTrigger+1 bytes from the start of a regular file.
 func readStart(path string) (start []byte, ok bool) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil, false
@@ -199,8 +202,8 @@ func readStart(path string) (start []byte, ok bool) {
 	return start, err == nil
 }
 
-// MayBeEmptyPart reports whether a file's name and size suggest a part file with no rows. If the
-// size is not 0, the caller must check the content.
+// MayBeEmptyPart reports whether a file's name and size suggest an empty part of a table that is
+// split across files. If the size is not 0, the caller must check that the file has no rows.
 func MayBeEmptyPart(info fs.FileInfo) bool {
 	// A zero-byte compressed file is a failed copy, not an empty part.
 	if ext := filepath.Ext(info.Name()); info.Size() == 0 && (ext == ".gz" || ext == ".zst") {
@@ -209,8 +212,8 @@ func MayBeEmptyPart(info fs.FileInfo) bool {
 	return info.Mode().IsRegular() && info.Size() <= 64 && textPart.MatchString(info.Name())
 }
 
-// tableLogs lists glob patterns for transaction logs, whose presence means that a folder may
-// contain superseded files.
+// tableLogs lists glob patterns for the transaction logs of Delta, Hudi, Iceberg and Spark
+// streaming tables. A folder with such a log may contain obsolete data files.
 var tableLogs = []string{"_delta_log", ".hoodie", "metadata/*.metadata.json", "_spark_metadata"}
 
 const superseded = "%s: the files of an overwriting job, a stream, or a Delta, " +
@@ -220,8 +223,8 @@ const superseded = "%s: the files of an overwriting job, a stream, or a Delta, "
 // partitions, logs and Iceberg's data folder.
 var tableSubfolder = regexp.MustCompile(`=|^_|^data$`)
 
-// checkFolder rejects the root or a subfolder of a table with a transaction log. A _temporary entry
-// marks the listing as unfinished.
+// checkFolder returns an error if folder belongs to a table that has a transaction log (see
+// tableLogs). It also marks the listing as unfinished if it finds a job's _temporary folder.
 func (l *listing) checkFolder(folder string) error {
 	job := filepath.Join(folder, "_temporary")
 	if _, err := os.Lstat(job); err == nil {

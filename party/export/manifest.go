@@ -18,20 +18,22 @@ import (
 const symlinkManifestDir = "_symlink_format_manifest"
 
 var (
-	// manifestName matches the files in which Redshift, Athena, Hive and Hadoop list a job's parts.
+	// manifestName matches the names of the files in which Redshift, Athena, Hive and Hadoop list a
+	// job's output files.
 	manifestName = regexp.MustCompile(`(?i)manifest(\.(json|csv|txt))?$|^(symlink\.txt|_SUCCESS)$`)
 	// jsonObject and urlLine match the start of a manifest, to distinguish it from a similarly
 	// named table.
 	jsonObject = regexp.MustCompile(`^\x{feff}?\s*\{\s*(["}]|$)`)
 	urlLine    = regexp.MustCompile(`^\x{feff}?(\w+:)?/[^,;|~\t\x01\n]*(\n|$)`)
-	// series matches a part file's name, excluding the random suffix added by Spark, Hive or
-	// Athena.
+	// series matches the start of a part file's name, before any random suffix added by Spark, Hive
+	// or Athena. Other names match in full.
 	series    = regexp.MustCompile(`^(part-\d|00\d{4}_\d|\d{8}_\d{6}_\d{5}_|.*\d{4}_part_|.*)`)
 	digit     = regexp.MustCompile(`\d`)
 	partition = regexp.MustCompile(`[^/]*=[^/]*/`)
 )
 
-// manifest lists the parts that a job has written.
+// manifest lists the data files (parts) that an export job has written. It is unrelated to a
+// session's manifest.
 type manifest struct {
 	Entries        []part   // written by Redshift
 	Added, Removed []string // written by Databricks
@@ -104,12 +106,12 @@ func (l *listing) checkParts(dir string) error {
 		}
 	}
 	named := make(map[string]part)      // listed parts, keyed by local path
-	exhaustive := make(map[string]bool) // whether the manifests list every part, keyed by seriesOf
+	exhaustive := make(map[string]bool) // by seriesOf key: whether the manifests list all of the table's parts
 	for _, p := range parts {
 		switch file, size := p.locate(); {
 		case p.URL == "", removedBy[filepath.Join(p.manifest, "..", p.URL)] != "":
-		// File names repeat across partitions, so a missing part can resolve to another part's
-		// file.
+		// A part is also missing if its file already matched another URL in the same manifest. That
+		// can happen because file names repeat across partitions.
 		case file == "", named[file].manifest == p.manifest && named[file].URL != p.URL:
 			return fmt.Errorf("%s: %w: the part %.300q is missing from this folder: wait for its upload to finish, "+
 				"or copy it again; if it was renamed or unpacked, remove the manifest",

@@ -16,8 +16,8 @@ var (
 	mappingKey = regexp.MustCompile(`\btransactions"? *:(?s:.*)\b(amount|debit)"? *:`)
 )
 
-// StrayMappings returns a warning for each file below dir that looks like a mapping, and differs
-// from the mapping in use.
+// StrayMappings returns a warning for each YAML file under dir that looks like a mapping but
+// differs from the active mapping file, whose path is inUse.
 func StrayMappings(dir, inUse string) (warnings []string) {
 	const limit = 1 << 20
 	// Ignore errors here, since List reports them.

@@ -15,7 +15,7 @@ import (
 const (
 	command     = "prepare-export"
 	version     = 1
-	statusUsage = 2 // exit status of a release that does not know the command
+	statusUsage = 2 // exit status of a riskprop release without prepare-export
 
 	maxMessage  = 8 << 20 // maximum size of a request or reply in bytes
 	maxWarnings = 200
@@ -32,8 +32,8 @@ type Request struct {
 	Previous   string `json:"previous,omitempty"` // folder with an earlier month's data, for comparison
 	Out        string `json:"out"`
 
-	// Progress is called with the percentage completed. It is optional for [Prepare], and [Serve]
-	// sets it.
+	// Progress is called with the percentage completed. Callers of [Prepare] may leave it nil. In
+	// the child, [Serve] sets it to a function that forwards progress to the parent.
 	Progress func(percent int) `json:"-"`
 }
 
@@ -41,8 +41,8 @@ type Request struct {
 type Reply struct {
 	Read     int      `json:"read"`               // number of rows read
 	Kept     int      `json:"kept"`               // number of rows included in the output
-	Alarms   []string `json:"alarms,omitempty"`   // large changes from the earlier month
-	Warnings []string `json:"warnings,omitempty"` // includes the problems summarized by Error, but not Alarms
+	Alarms   []string `json:"alarms,omitempty"`   // anomalies, such as large changes from an earlier month
+	Warnings []string `json:"warnings,omitempty"` // problems other than Alarms, including details of Error
 	Error    string   `json:"error,omitempty"`    // why the export was rejected
 }
 
@@ -59,8 +59,8 @@ func send[T any](w io.Writer, body T) error {
 	return json.NewEncoder(w).Encode(envelope[T]{Version: version, Body: body})
 }
 
-// receive returns the body of the next request or reply. Any preceding progress percentages must
-// increase, and are passed to progress if it is non-nil.
+// receive returns the body of the next request or reply. Progress messages that precede it are
+// reported to the progress callback, if non-nil. Their percentages must increase.
 func receive[T any](r io.Reader, progress func(percent int)) (body T, err error) {
 	decoder := json.NewDecoder(io.LimitReader(r, maxMessage))
 	for done := 0; ; {
@@ -106,8 +106,8 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 	if err := child.Start(); err != nil {
 		return Reply{}, fmt.Errorf("cannot start riskprop to prepare the export: %w", err)
 	}
-	// Unblock the read on cancellation. If program is a wrapper, killing it leaves its child
-	// holding the pipe open.
+	// Unblock the read on cancellation. If program is a wrapper script, the process that it started
+	// may outlive it and keep the pipe open.
 	stop := context.AfterFunc(ctx, func() { _ = output.Close() })
 	defer stop()
 	_ = send(input, r) // a failed write shows up as a missing reply
@@ -131,8 +131,8 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 }
 
 // Serve is the child's side of [Prepare]: it answers one request by calling convert. If ctx is
-// cancelled or in is closed, as when the parent dies, Serve returns without waiting for convert,
-// and the process must exit.
+// cancelled or the input is closed, as when the parent dies, Serve returns without waiting for
+// convert. The caller must then exit the process.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(context.Context, Request) Reply) error {
 	request, err := receive[Request](in, nil)
 	if err != nil {

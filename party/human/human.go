@@ -64,8 +64,8 @@ func Size(bytes int64) string {
 	return fmt.Sprintf("%.2f GB", float64(bytes)/1e9)
 }
 
-// Printable makes untrusted text safe for a terminal. It truncates text to 40 characters and quotes
-// the result if any are unprintable.
+// Printable makes untrusted text safe for a terminal. It truncates text to 40 characters, and
+// quotes the result if it contains unprintable characters.
 func Printable(text string) string {
 	const limit = 40
 	if runes := []rune(text); len(runes) > limit {

@@ -1,9 +1,9 @@
 // Package alarm represents anomalies in a bank's inputs that block the monthly run until a person
 // accepts them.
 //
-// An alarm is stored in monthly.json as its message, "SUBJECT: DETAILS". Every release reads that
-// format, and an acceptance applies to the exact message text. Only this package parses messages;
-// others use the fields of [Alarm].
+// An alarm is stored in monthly.json as its message, "SUBJECT: DETAILS", a format that every
+// release reads. Accepting an alarm approves only that exact message. Other packages should use the
+// fields of [Alarm] rather than parse messages.
 package alarm
 
 import (
@@ -23,12 +23,12 @@ const (
 // Alarm describes one anomaly. Two alarms are equal if they have the same message.
 type Alarm struct {
 	Kind    Kind
-	Subject string // name of the measurement, without its values
+	Subject string // what the alarm is about; a prefix of Message
 	Message string // full human-readable text
 }
 
-// fallSubject identifies a [Fall] in stored records. It must not change, since earlier releases
-// also rely on it.
+// fallSubject is the message prefix by which a stored [Fall] alarm is recognized. It must not
+// change, since earlier releases also rely on it.
 const fallSubject = "the reported accounts in the labels fell"
 
 // NewFall returns the alarm about a fall in the number of reported accounts.

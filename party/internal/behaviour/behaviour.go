@@ -27,13 +27,13 @@ const (
 	Mutual   = "mutual"
 )
 
-// Levels of a behaviour relative to the month's mean.
+// High and Low say whether an account's value for a behaviour is above the month's mean or not.
 const (
 	High = "high"
 	Low  = "low"
 )
 
 // WidelyUsed reports whether a counterparty is so common that it is probably a card processor, the
-// tax office or a placeholder for outside accounts. reach is the number of the bank's accounts it
-// deals with, and accounts is the bank's total.
+// tax office or a placeholder for outside accounts. reach is the number of the bank's accounts that
+// deal with the counterparty, and accounts is the total number of accounts at the bank.
 func WidelyUsed(reach, accounts uint32) bool { return reach >= max(100, accounts/10) }

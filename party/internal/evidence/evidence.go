@@ -10,8 +10,8 @@
 // The sessions' records follow: the heads in log order, each preceded by the parts it lists.
 // Unlisted parts are omitted, since no member has signed them. An auditor's file contains the
 // records that everyone may read. A member's file also contains the sealed (encrypted) parts that
-// the member sent or received, so that its side can be replayed. Other sealed parts appear only as
-// digests signed by their senders.
+// the member sent or received, so that the member's computation can be replayed. Other sealed parts
+// appear only as digests signed by their senders.
 //
 // The records in a file are untrusted: an audit verifies all signatures and digests.
 package evidence
@@ -52,9 +52,11 @@ type Contents struct {
 	Protocol int    `json:"protocol"` // highest protocol version among the sessions
 	Software string `json:"software"` // version of the program that wrote the file
 	Reader   string `json:"reader"`   // party that exported the file and may read its records
-	Sessions []Name `json:"sessions"` // a key generation comes before the propagation that uses its key
+	Sessions []Name `json:"sessions"` // sessions in the file; a key generation precedes the propagation that uses it
 
-	Terms *Terms `json:"terms,omitempty"` // set for a month with absent members or ceilings
+	// Terms holds the month's agreed terms if members were absent, or if the members signed limits
+	// on their numbers of accounts (ceilings). Otherwise it is nil.
+	Terms *Terms `json:"terms,omitempty"`
 }
 
 // Name identifies a session.
@@ -66,17 +68,17 @@ type Name struct {
 // File is an open evidence file.
 type File struct {
 	Contents
-	Consortium *config.Consortium // includes any absent members
+	Consortium *config.Consortium // all members, including any that were absent that month
 	Month      *Month             // parsed Terms, or nil if there are none
 	Log        *archive.Log
 }
 
-// ErrOther indicates that a file is of a type or version that this program cannot audit, rather
-// than damaged.
+// ErrOther indicates a file whose type or version this program cannot audit. Damage is reported as
+// [archive.ErrDamaged] instead.
 var ErrOther = errors.New("cannot audit the file")
 
-// Open opens an evidence file and checks all of it for damage. If each is non-nil, it is called for
-// every record; see [archive.Open].
+// Open opens an evidence file and checks all of it for damage. The callback each, if non-nil, is
+// called for every record; see [archive.Open].
 func Open(path string, each func(bus.Record) error) (*File, error) {
 	f, err := Salvage(path, each)
 	if f != nil && err != nil {
@@ -86,8 +88,8 @@ func Open(path string, each func(bus.Record) error) (*File, error) {
 	return f, err
 }
 
-// Salvage is like [Open], but if the damage comes after the leading documents, it returns both the
-// error and a File with the records before the damage.
+// Salvage is like [Open], but tolerates damage after consortium.yaml and evidence.json. In that
+// case it returns both the error and a File with the records before the damage.
 func Salvage(path string, each func(bus.Record) error) (*File, error) {
 	if err := checkKind(path); err != nil {
 		return nil, err
