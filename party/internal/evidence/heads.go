@@ -11,7 +11,8 @@ import (
 	"riskprop/schema"
 )
 
-// headsFile is the only document in a file of saved heads.
+// A file of saved heads is an archive of records with one metadata document, the [Summary]. These
+// are the document's name and format version.
 const (
 	headsFile    = "heads.json"
 	headsVersion = 1
@@ -35,7 +36,7 @@ type Replay struct {
 	Name
 	Status     string         `json:"status"`
 	Outcome    string         `json:"outcome"`
-	Run        bool           `json:"run"`               // whether any scores were sent
+	Run        bool           `json:"run"`               // whether more members than the threshold sent scores
 	Without    []string       `json:"without,omitempty"` // members left out of the decryption of the scores
 	Transcript string         `json:"transcript,omitempty"`
 	Released   map[string]int `json:"released,omitempty"`
@@ -47,8 +48,8 @@ type Heads struct {
 	Records *archive.Log
 }
 
-// OpenHeads opens a file of saved heads and checks all of it for damage. It calls each for every
-// record; see [archive.Open].
+// OpenHeads opens a file of saved heads and checks the whole file for damage. It passes every
+// record to the given callback; see [archive.Open].
 func OpenHeads(path string, each func(bus.Record) error) (*Heads, error) {
 	var digest chain
 	log, err := archive.Open(path, func(r bus.Record) error {

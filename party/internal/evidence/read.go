@@ -18,8 +18,8 @@ type Reader struct {
 	Log  bus.Log
 	Name string // name of the reading party (see [MayRead]); if empty, only broadcast parts are read
 
-	// Patience is how long to wait for missing parts, since replicas may lag. The timeout is shared
-	// by all parts, because any member can list parts that do not exist.
+	// Patience is the total time left to wait for missing parts, which a lagging replica may not
+	// have yet. All parts share this budget, because any member can list parts that do not exist.
 	Patience time.Duration
 
 	// Terms, if non-nil, are the terms of the session's month, which [Write] includes in the file.
@@ -41,8 +41,9 @@ func MayRead(slot schema.Slot, reader string) bool {
 	return slot.To == schema.All || slot.To == reader || slot.From == reader
 }
 
-// Read adds the heads of sessions to out in log order, each preceded by the readable parts it lists
-// that are not yet in out. The sessions must belong to one consortium.
+// Read adds the heads of the given sessions to out, in log order. Before each head, it adds the
+// parts that the head lists, if r.Name may read them and out does not have them yet. The sessions
+// must belong to one consortium.
 func (r *Reader) Read(ctx context.Context, sessions []party.Session, out Store) error {
 	filter := bus.Heads
 	if len(sessions) == 1 { // avoid scanning the log's other sessions
@@ -62,9 +63,9 @@ func (r *Reader) Read(ctx context.Context, sessions []party.Session, out Store) 
 	})
 }
 
-// maxMissing is the number of consecutive missing parts after which readParts gives up on a
-// recipient. Honest members write parts in order, but any member can sign a head that lists
-// thousands of nonexistent parts.
+// maxMissing is the number of consecutive missing parts for one recipient after which readParts
+// skips that recipient's remaining parts. Honest members write parts in order, but any member can
+// sign a head that lists thousands of nonexistent parts.
 const maxMissing = 10
 
 // readParts adds the readable parts listed by head to out.

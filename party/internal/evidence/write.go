@@ -13,10 +13,11 @@ import (
 	"riskprop/schema"
 )
 
-// Write exports sessions to a new evidence file, including only the records that reader may read. A
-// key generation must precede the propagation that uses its key. Write resumes an interrupted
-// export, but rereads all heads, since a member may have published withheld parts in the meantime.
-// It calls progress periodically with the bytes written so far.
+// Write exports sessions to a new evidence file, including only the records that reader may read.
+// In sessions, a key generation must precede the propagation that uses its key. Write resumes an
+// interrupted export, but rereads all heads, since a member may have published withheld parts in
+// the meantime. For each record, it calls progress with the total size of the records added by this
+// call.
 func Write(ctx context.Context, path string, c *config.Consortium, reader Reader, sessions []party.Session,
 	progress func(bytes int64)) error {
 	contents := Contents{Version: 1, Protocol: schema.Protocol, Software: config.Build(), Reader: reader.Name}

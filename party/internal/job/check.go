@@ -15,10 +15,10 @@ import (
 // have built itself. It recomputes a sample of the items. pick returns an index below n, which the
 // worker must not be able to predict.
 //
-// For randomizers, Check also verifies the product of all results, which any accidental error
-// changes: the product of the powers is the power of the sum. Sums and packs have no such shortcut.
-// Their results must be invertible modulo N², like their operands, or the other members would blame
-// this party.
+// For a randomizer job, Check also verifies the product of all results. That takes one
+// exponentiation and detects an accidental error in any item. Sums and packs jobs have no such
+// shortcut, but Check does verify that all their results are invertible modulo N². The other
+// members would blame this party for sending a value that is not.
 func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Vector, error) {
 	j, err := c.parse(data)
 	if err != nil {
@@ -64,8 +64,8 @@ func (j parsed) checkRandomizers(v *modular.Vector, sample int) error {
 	return nil
 }
 
-// itemsPerSample sets the sampling rate: Check recomputes one sum or pack in each block of this
-// size.
+// itemsPerSample sets the sampling rate for sums and packs jobs: Check recomputes one item out of
+// every itemsPerSample.
 const itemsPerSample = 128
 
 func (j parsed) checkCombined(v *modular.Vector, pick func(n int) int) error {

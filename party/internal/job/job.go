@@ -174,7 +174,7 @@ func (c *Computer) key(n *big.Int, encoded []byte, size int) *key {
 	return k
 }
 
-// Compute returns the results of a job. An error wraps [ErrMalformed].
+// Compute returns the results of the job encoded in data. Any error wraps [ErrMalformed].
 func (c *Computer) Compute(data []byte) (*modular.Vector, error) {
 	j, err := c.parse(data)
 	if err != nil {

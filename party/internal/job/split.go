@@ -24,11 +24,13 @@ type Runner interface {
 	Capacity() int
 }
 
-// MinLimit is the lowest job size limit allowed. It fits the longest item under the largest key.
+// MinLimit is the smallest value that [Runner.Limit] may return. It is enough for a job with one
+// item of maximum length, even with the largest supported key.
 const MinLimit = 192 << 10
 
-// A job should take at most about a second on one core, yet have enough items that rechecking one
-// is relatively cheap. Sums longer than termsPerItem are therefore split.
+// Limits on the size of jobs and items. A job should take at most about a second on one core, yet
+// have enough items that recomputing one as a check is relatively cheap. A sum with more than
+// termsPerItem terms is therefore split into several items.
 const (
 	powersPerJob = 1024
 	unitsPerJob  = 128
@@ -95,9 +97,9 @@ type sumsJob struct {
 	count   int // number of items
 }
 
-// splitSums divides s into jobs, so that neither a job's operands and items nor its answer exceed
-// capacity bytes. width is the size of a residue. The join sums combine the items' results into one
-// per row.
+// splitSums divides s into jobs. Each job's operands and items together fit in capacity bytes, as
+// does its answer. width is the size of a residue in bytes. Long rows of s are split into several
+// items; join describes how to combine the items' results into one result per row.
 func splitSums(s modular.Sums, width, capacity int) (jobs []*sumsJob, join modular.Sums) {
 	var j *sumsJob
 	operands := make(map[uint32]uint16) // maps a source index to its operand index in j

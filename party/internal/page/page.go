@@ -17,9 +17,9 @@ import (
 //go:embed page.css
 var style string
 
-// Render executes the HTML template text with data. Untrusted text is escaped, and unprintable
-// characters, which could reverse the text direction, are replaced. It panics if the template fails
-// to parse or execute.
+// Render parses text as an HTML template and executes it with data. It escapes untrusted strings
+// and replaces unprintable characters, which could reverse the text direction. It panics if the
+// template fails to parse or execute.
 //
 // Besides funcs, templates can call "style" for the shared CSS, "groups" to split a digest, and
 // "each" to render a named template concurrently for every element of a list and return the

@@ -14,8 +14,8 @@ import (
 	"riskprop/party/human"
 )
 
-// Percent formats a fraction as a whole percentage. Positive values below 0.5 % are shown as "< 1
-// %".
+// Percent formats a fraction as a whole percentage. It returns "< 1 %" for positive values below
+// 0.005.
 func Percent(share float64) string {
 	if share > 0 && share < 0.005 {
 		return "< 1 %"
@@ -46,8 +46,8 @@ func Count(n int, noun string) string {
 // Integer formats n with thousands separators.
 func Integer(n int) string { return english.Sprint(n) }
 
-// Listed returns how many items to show in a list capped at limit. It allows one extra item to
-// avoid ending in "and 1 more".
+// Listed returns how many entries to show of a list of length items. That is normally at most
+// limit, but one extra entry is allowed so that the list does not end in "and 1 more".
 func Listed(items, limit int) int {
 	if items == limit+1 {
 		return items

@@ -62,8 +62,8 @@ func (s *scenario) audit() (outcome, error) {
 	return public, public.compare(report.Sessions[0])
 }
 
-// auditor returns an auditor's machine for described, first replaying the key generation if that is
-// a separate session.
+// auditor returns a state machine that audits the described session. If the session's key was
+// generated in a separate session, auditor replays that one first.
 func (s *scenario) auditor(log bus.Log, described *session.Description) (*party.Machine, error) {
 	if described.Proto == schema.Keygen || described.Propagate.OwnKey() {
 		return described.Auditor(nil)

@@ -21,7 +21,7 @@ import (
 // finiteLog is a log whose Tail returns errWaiting instead of blocking.
 type finiteLog struct {
 	bus.Log
-	appended bool // a head was appended since the reader last caught up
+	appended bool // a new head was appended during Tail's latest caughtUp callback
 }
 
 // copyLogs copies the records of logs into one new log.
@@ -93,8 +93,8 @@ func (s *scenario) replayInAnyOrder(m party.Machine) error {
 	return nil
 }
 
-// replay applies the log to m. After each head, it prefetches parts in random order, each with
-// probability early.
+// replay applies the log to m and returns the outcome. After each head, it prefetches parts in
+// random order. The parameter early is the probability that a given part is prefetched.
 func (s *scenario) replay(m party.Machine, early float64) outcome {
 	random := rand.New(rand.NewPCG(uint64(len(s.log.Order)), 0))
 	for _, subject := range s.log.Heads {
@@ -119,7 +119,7 @@ func (s *scenario) replay(m party.Machine, early float64) outcome {
 	return outcomeOf(&m, nil)
 }
 
-// fetch applies the parts of a complete round.
+// fetch applies the current round's parts to m, which must already have the round's heads.
 func (s *scenario) fetch(m *party.Machine) error {
 	for effect, err := range m.Ready() {
 		subject := effect.Slot.Subject()
@@ -152,8 +152,8 @@ func (s *scenario) apply(m *party.Machine, subject string) error {
 	return m.Apply(event)
 }
 
-// conclude returns the outcome of a reader that stopped with err. If err ended the session, it
-// first tries to salvage a result, as a node does.
+// conclude returns the outcome of a reader that stopped with err. If err ended the session,
+// conclude first tries to compute a result from the messages already on the log, as a node does.
 func (s *scenario) conclude(m *party.Machine, err error) outcome {
 	if err != nil && party.VerdictOf(err).Ended() {
 		s.hold(m)
@@ -161,6 +161,7 @@ func (s *scenario) conclude(m *party.Machine, err error) outcome {
 	return outcomeOf(m, err)
 }
 
+// hold applies the available parts to m and tries to finish the session; see [party.Machine.Hold].
 func (s *scenario) hold(m *party.Machine) {
 	for _, slot := range m.Prefetch() {
 		_ = s.apply(m, slot.Subject()) // invalid parts are skipped

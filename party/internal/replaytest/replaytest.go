@@ -95,8 +95,8 @@ type run struct {
 	err     error
 }
 
-// skipped reports whether sampling excludes this scenario. The choice is derived from the test name
-// and log length, so failures are reproducible.
+// skipped reports whether to skip this scenario because only a sample of the logs is replayed. The
+// choice is derived from the test name and log length, so failures are reproducible.
 func (s *scenario) skipped(t TB) bool {
 	test, named := t.(interface{ Name() string })
 	return long.Sampled() && named && crc32.ChecksumIEEE(fmt.Append(nil, test.Name(), len(s.log.Order)))%8 != 0
@@ -126,13 +126,15 @@ func (s *scenario) check(t TB) {
 	}
 }
 
-// checkRun compares the first outcome of a run with those of its restarts and of the auditor.
+// checkRun checks that first, the original outcome of r, agrees with public, the auditor's outcome,
+// and that a restart reproduces it. Both checks require a finished run. It also checks that the
+// order in which parts arrive makes no difference.
 func (s *scenario) checkRun(r run, first, public outcome) error {
 	if first.verdict.Ended() && !public.confirms(first) {
 		return fmt.Errorf("the first run gave %v, and the auditor has %v", first, public)
 	}
 	if r.start.Self() == "" {
-		return nil // an auditor, which audit has already replayed
+		return nil // r is an auditor's run, and s.audit has already replayed the log as an auditor
 	}
 	if first.verdict.Ended() {
 		if restarted := s.restart(r.start, errors.Is(first.err, party.ErrDeadline)); !restarted.equal(first) {

@@ -1,6 +1,6 @@
-// Package scrypt holds the cost of passphrase encryption, so that test support can lower it.
+// Package scrypt holds the cost parameter of passphrase encryption, so that tests can lower it.
 package scrypt
 
-// WorkFactor is log2 of the scrypt cost for new files. The default, taken from age, needs about a
-// second and 256 MiB.
+// WorkFactor is log2 of the scrypt cost for new files. The default is that of the age encryption
+// tool, and takes about a second and 256 MiB of memory.
 var WorkFactor = 18

@@ -11,8 +11,9 @@ import (
 // blockItems is the maximum number of list items per block.
 const blockItems = 1 << 13
 
-// blocks writes or reads list in parallel blocks. encode appends items to a block, and decode fills
-// items from one. Repeated calls may handle different fields of the same list.
+// blocks writes or reads list as a sequence of blocks, which it encodes or decodes in parallel.
+// encode appends items to a block, and decode fills items from one. Repeated calls may handle
+// different fields of the same list.
 func blocks[T any](c *Codec, list *[]T, encode func([]byte, []T) []byte, decode func([]byte, []T)) {
 	n := len(*list)
 	c.Values(&n)

@@ -31,12 +31,14 @@ type Codec struct {
 
 const (
 	headerSize = 12
-	largeBlock = 4 << 20 // blocks over this many bytes are verified before allocating
+	// For a block of more than largeBlock bytes, the checksum is verified before a buffer is
+	// allocated.
+	largeBlock = 4 << 20
 )
 
 var errInvalid = errors.New("the snapshot is damaged or has a different key")
 
-// Write writes the value that describe passes to the codec.
+// Write writes a snapshot of the values that the describe callback passes to the codec.
 func Write(to io.Writer, key Key, describe func(*Codec)) error {
 	c := &Codec{key: key, to: to}
 	c.write(key[:])
@@ -44,8 +46,8 @@ func Write(to io.Writer, key Key, describe func(*Codec)) error {
 	return c.err
 }
 
-// Read decodes a snapshot into the values that describe passes to the codec; describe may stop
-// early. On error, discard the values.
+// Read decodes a snapshot into the values that the describe callback passes to the codec. The
+// callback need not read the whole snapshot. If Read fails, the caller must discard the values.
 func Read(from *io.SectionReader, key Key, describe func(*Codec)) error {
 	c := &Codec{key: key, from: from}
 	if stored, _ := c.read(c.next(), nil); !bytes.Equal(stored, key[:]) {

@@ -6,9 +6,11 @@ import (
 )
 
 // omittable returns the banks that have been silent for a full grace period, if the terms allow
-// running without them. It returns none if this bank sent scores in an earlier run, because
-// comparing the runs would reveal the absent banks' contribution, or if its clock is wrong, because
-// it cannot tell whether start_by has passed.
+// running without them.
+//
+// No bank may be omitted if this bank sent scores in an earlier run of the month, because comparing
+// the runs would reveal the absent banks' contribution. The same applies if this bank's clock is
+// wrong, because it cannot then tell whether Terms.StartBy has passed.
 func (s Snapshot) omittable() schema.Members {
 	if unheard := s.Fold.Unheard(s.Self); s.Terms.Allows(unheard, s.Now) && len(s.Sent) == 0 && !s.WrongClock {
 		return unheard
@@ -16,8 +18,8 @@ func (s Snapshot) omittable() schema.Members {
 	return 0
 }
 
-// dropouts returns the members of the current attempt that have gone silent, provided that a new
-// attempt could run without them. Otherwise it is better to wait for them to restart and resume.
+// dropouts returns the members of the current attempt that have gone silent. It returns none if a
+// new attempt could not run without them, since it is then better to wait for them to come back.
 func (s Snapshot) dropouts(view month.View) schema.Members {
 	over := view.Phase == month.PhaseSpent || s.Fold.Attempt(view.Session).Closed()
 	if over || view.Names(month.Sent, month.Done) != nil || s.Sending || s.Late {
@@ -44,9 +46,9 @@ func (s Snapshot) readyEvent(view month.View) schema.MonthEvent {
 	return event
 }
 
-// Pulse returns bank's heartbeat schedule. A bank with a wrong clock never sends the first
-// heartbeat: the others would follow too early and back off before start_by, lengthening the grace
-// period.
+// Pulse returns bank's heartbeat schedule. If the local clock is wrong, the schedule is empty until
+// heartbeats have appeared on the log. The first heartbeat makes the other banks start theirs, and
+// heartbeats slow down over time, so starting before Terms.StartBy would lengthen the grace period.
 func (c Call) Pulse(fold *month.Fold, bank string, view month.View) month.Pulse {
 	pulse := fold.Pulse(bank, view)
 	if c.WrongClock && pulse.From != 0 {

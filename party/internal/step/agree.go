@@ -9,10 +9,11 @@ import (
 
 const hour = 60 * 60
 
-// Backoff between attempts, in seconds. After a failure with unchanged exports and terms, the pause
-// doubles from failurePause. Beyond [month.FreeAttempts], every attempt is followed by a pause that
-// doubles from attemptPause. This stops a persistent fault or a repeatedly aborting member from
-// filling the log with key generations.
+// Backoff between attempts, in seconds. If an attempt fails and the export and terms are unchanged,
+// the bank pauses for failurePause, doubled for each further failure. After more than
+// [month.FreeAttempts] aborted attempts, it pauses whatever the cause, starting at attemptPause and
+// doubling likewise. This stops a persistent fault or a repeatedly aborting member from filling the
+// log with key generations.
 const (
 	failurePause = 12 * hour
 	attemptPause = hour / 4
@@ -35,13 +36,16 @@ func (s Snapshot) agree() Step {
 		return s.stop()
 	case absent && s.Fold.Scored(view) && view.Phase != month.PhaseSpent:
 		return s.conclude(schema.MonthAbsent, Step{Kind: LeftOut, Session: session})
-	case seat.Heads > 0 && !left && !(closed && seat.Differs) && s.Mode == Run && !s.hasStanding(view, month.Ahead) && !absent:
+	case seat.Heads > 0 && !left && !(closed && seat.Differs) && s.Mode == Run &&
+		!s.hasStanding(view, month.Ahead) && !absent:
 		return s.bind(session) // already begun by a concurrent invocation or "riskprop party"
 	case s.Late:
 		return Step{Kind: Late}
 	case s.outOfAttempts(view) && s.Terms.Spare > 0 && !s.Fold.Scored(view):
-		// Announce "paused": a malicious party could retract its claim after this invocation exits,
-		// letting the month continue without this bank.
+		// The month may appear to have no attempt left only because of a malicious party's claim.
+		// That party could retract the claim after this invocation exits, so that the month runs
+		// without this bank. Announce "paused", which makes the others wait longer before omitting
+		// the bank.
 		return s.conclude(schema.MonthPaused, Step{Kind: Spent, Session: session})
 	case s.outOfAttempts(view):
 		return s.conclude(schema.MonthStopped, Step{Kind: Spent, Session: session})
@@ -75,8 +79,9 @@ func (s Snapshot) hasStanding(view month.View, standings ...month.Standing) bool
 	return slices.Contains(standings, view.StandingOf(s.Self))
 }
 
-// outOfAttempts reports whether no attempt is left. It ignores the bank's own announced state,
-// because its local files are authoritative and its next event replaces that state.
+// outOfAttempts reports whether this bank has no attempt left in the month. The state that the bank
+// itself last announced is ignored: its local files are authoritative, and its next event will
+// replace that state.
 func (s Snapshot) outOfAttempts(view month.View) bool {
 	claims := func(standings ...month.Standing) int {
 		return len(slices.DeleteFunc(view.Names(standings...), func(name string) bool { return name == s.Self }))
@@ -88,8 +93,9 @@ func (s Snapshot) outOfAttempts(view month.View) bool {
 	return claims(month.Sent, month.Done, month.Spent) > 0 || !s.Terms.Owns(s.Terms.SessionOf(view.Attempt+1))
 }
 
-// awaitsRemedy reports whether the bank should pause because its last attempt failed. A changed
-// export, changed terms or any bank being ready again suggests a fix, and ends the pause.
+// awaitsRemedy reports whether the bank should pause because its last attempt failed. The pause
+// ends early if the export or the terms change or any bank is ready again, since the fault may then
+// have been fixed.
 func (s Snapshot) awaitsRemedy(view month.View) bool {
 	last := s.Record.Attempt
 	unchanged := last.Terms == s.termsDigest() && last.Export == s.Record.Export
@@ -114,7 +120,8 @@ func (s Snapshot) attemptsBegun(view month.View) (n int) {
 }
 
 // inBackoff reports whether the nth pause, measured from the start of the last attempt, is still
-// running. Pauses double from first up to maxPause.
+// running. The parameter first is the length of pause 1 in seconds. Each later pause is twice as
+// long, up to maxPause.
 func (s Snapshot) inBackoff(first int64, n int) bool {
 	if n < 1 {
 		return false

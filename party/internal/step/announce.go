@@ -8,11 +8,11 @@ import (
 	"riskprop/schema"
 )
 
-const renewal = month.Lease * 2 / 3 // age at which a waiting bank repeats its event
+const renewal = month.Lease * 2 / 3 // age in seconds at which a waiting bank republishes its event
 
-// announce ensures that state is on the log before nextStep is performed. It returns an Announce
-// step if an event is needed, a Save step if the record is missing the announcement, and otherwise
-// nextStep.
+// announce publishes state, if necessary, before nextStep is performed. It returns an Announce step
+// if shouldPublish calls for an event, a Save step if s.Record.Announced needs updating, and
+// otherwise nextStep.
 func (s Snapshot) announce(state schema.MonthState, session string, nextStep Step) Step {
 	return s.publish(s.Terms.Event(state, session, s.Now), nextStep)
 }
@@ -31,9 +31,9 @@ func (s Snapshot) publish(event schema.MonthEvent, nextStep Step) Step {
 	return nextStep
 }
 
-// shouldPublish reports whether event tells the other banks something new or renews an expiring
-// event. A waiting bank's events are throttled, unless final marks this one as the invocation's
-// last.
+// shouldPublish reports whether event should be published because it tells the other banks
+// something new or renews an expiring event. A waiting bank's events are rate-limited unless final
+// is set, which means that the invocation is about to end.
 func (s Snapshot) shouldPublish(event schema.MonthEvent, final bool) bool {
 	repeats := func(other schema.MonthEvent) bool {
 		valid := !s.needsRenewal(other.State) || s.fresh(other)
@@ -47,15 +47,16 @@ func (s Snapshot) shouldPublish(event schema.MonthEvent, final bool) bool {
 	case final, !month.Waits(event.State):
 		return !repeats(s.Announced)
 	case repeats(s.Announced) && month.Waits(last.State):
-		return false // avoid alternating forever with another of this bank's processes
+		return false // two processes of this bank would otherwise keep overriding each other's events
 	case s.Terms.Spare > 0 && !month.Waits(last.State):
-		return true // heartbeats require a waiting state; without them the bank would be omitted
+		return true // an idle bank must announce a waiting state to send heartbeats, or it may be omitted
 	}
 	return !s.Fold.Throttled(s.Self, s.Now)
 }
 
-// needsRenewal reports whether an event with state must be republished before its lease expires. A
-// paused bank renews only if the month could otherwise continue without it.
+// needsRenewal reports whether an event with the given state must be republished within
+// [month.Lease] seconds. A paused bank republishes only if the terms allow the month to run without
+// some members.
 func (s Snapshot) needsRenewal(state schema.MonthState) bool {
 	return month.Waits(state) && (state != schema.MonthPaused || s.Terms.Spare > 0)
 }
@@ -68,9 +69,9 @@ func (s Snapshot) fresh(event schema.MonthEvent) bool {
 	return max(s.Now+lag-event.Time, event.Time-s.Now) < renewal
 }
 
-// conclude ends the invocation with lastStep, first announcing state if connected. It tries to
-// connect only to correct an earlier announcement, so a bank that has announced nothing needs
-// neither the servers nor its identity.
+// conclude ends the invocation with lastStep. In Run mode, it first announces state if the bank is
+// connected. It tries to connect only to correct an earlier announcement, so a bank that has
+// announced nothing needs neither the servers nor its identity.
 func (s Snapshot) conclude(state schema.MonthState, lastStep Step) Step {
 	session := cmp.Or(lastStep.Session, s.Terms.Session)
 	announced := s.Record.Announced
@@ -85,8 +86,8 @@ func (s Snapshot) conclude(state schema.MonthState, lastStep Step) Step {
 	return Step{Kind: TryConnect}
 }
 
-// stop ends a cancelled invocation. It announces "stopped" at most once per lease, because a
-// supervisor may restart the process repeatedly.
+// stop ends a cancelled invocation. It announces "stopped" at most once every [month.Lease]
+// seconds, because a supervisor may restart the process repeatedly.
 func (s Snapshot) stop() Step {
 	if slices.Contains(s.Fold.Recent(s.Self, s.Now), schema.MonthStopped) {
 		return Step{Kind: Stop}

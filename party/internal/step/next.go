@@ -42,15 +42,16 @@ func Next(s Snapshot) Step {
 	return s.agree()
 }
 
-// committed reports whether the bank may have sent scores in the session bound. It assumes so for
-// sessions begun by release 0.3.0, which are tracked only on the log.
+// committed reports whether the bank may have sent scores in the given session, to which its data
+// are bound. It returns true for a session begun by release 0.3.0, whose progress is recorded only
+// on the log.
 func (s Snapshot) committed(bound string) bool {
 	return slices.Contains(s.Sent, bound) || s.Record.Finished() || s.Record.Attempt.Session != bound
 }
 
-// reusable reports whether the prepared data can replace a deleted export: a run must have used
-// them, and the bank codes, if recorded, must be unchanged. An export deleted before any run may
-// have been wrong.
+// reusable reports whether the prepared data can be used although their export has been deleted. A
+// run must already have used the data, since an export deleted before any run may have been wrong.
+// The bank codes, if recorded, must also be unchanged.
 func (s Snapshot) reusable() bool {
 	r := s.Record
 	used := r.Scored == r.Export || (r.Session != "" && s.committed(r.Session))
@@ -67,13 +68,15 @@ func (s Snapshot) inputs() Inputs {
 	return in
 }
 
-// stale reports whether the inputs are broken or have changed since the data were prepared.
+// stale reports whether the inputs could not be processed, or have changed since the data were
+// prepared.
 func (s Snapshot) stale() bool {
 	r := s.Record
 	return s.Broken || s.inputs() != Inputs{r.Export, r.Codes, r.Training, r.Visible}
 }
 
-// history keeps the data of an earlier month up to date, unless a session has used them.
+// history returns the next step in History mode, which keeps an earlier month's data up to date
+// with its export. Data that are bound to a session are left unchanged.
 func (s Snapshot) history() Step {
 	switch r := s.Record; {
 	case r.Session != "":
@@ -104,8 +107,9 @@ func (s Snapshot) dataStep() (next Step, needed bool) {
 	case awaited:
 		return s.conclude(schema.MonthExport, Step{Kind: NoExport}), true
 	case s.Mode == Run && s.Record.Finished() && s.Record.Announced.State == schema.MonthDone:
-		// The repeat's events will supersede "done". Record "sent" so that "done" is republished if
-		// these data are restored.
+		// The month is being repeated, and the new run's events will supersede this bank's "done"
+		// event. Record "sent" instead, so that "done" is published again if these data are
+		// restored.
 		kept := s.Record
 		kept.Announced.State = schema.MonthSent
 		return Step{Kind: Save, Record: kept}, true
@@ -123,7 +127,9 @@ func (s Snapshot) dataStep() (next Step, needed bool) {
 	return Step{Kind: Load}, !s.Loaded
 }
 
-// bind assigns the data to session in the record. This must precede any write to the session.
+// bind returns a step that saves session in the record, which binds the data to it. This must
+// precede any write to the session. If members may be absent, the bank must first connect to learn
+// which ones are.
 func (s Snapshot) bind(session string) Step {
 	var absent schema.Members
 	if s.Fold != nil {
@@ -139,8 +145,9 @@ func (s Snapshot) bind(session string) Step {
 
 func (s Snapshot) termsDigest() string { return hex.EncodeToString(s.Terms.Digest[:]) }
 
-// outdatedInputs reports whether changed inputs forbid sending scores from the session's data.
-// Without retries the data are frozen, so only a decision to hide reported accounts forbids it.
+// outdatedInputs reports whether the inputs have changed in a way that forbids sending scores from
+// the prepared data. If the terms allow only one attempt, the data cannot be replaced, so the only
+// such change is that the settings now hide reported accounts.
 func (s Snapshot) outdatedInputs() bool {
 	if s.Terms.Retries {
 		return s.stale()
@@ -162,8 +169,8 @@ func (s Snapshot) attempt(session string) Step {
 	otherTerms := begun.Terms != s.termsDigest() || begun.Absent != absent || s.Fold.Seat(session, s.Self).Differs
 	view := s.Fold.View(s.Now)
 	current := view.Session == session
-	// The bank may have sent scores and lost its record of that. Only resuming the session can
-	// tell.
+	// If the log says that the bank has sent scores, the local record of that may have been lost.
+	// The only way to find out is to resume the session.
 	mayHaveSent := s.hasStanding(view, month.Sent, month.Done) && !s.Sending
 	// A returning bank must not resume an attempt that the others have abandoned.
 	givenUp := s.Terms.Spare > 0 && !current && !s.Fold.Attempt(session).Failed()
@@ -193,9 +200,9 @@ func (s Snapshot) attempt(session string) Step {
 	return Step{Kind: Withdraw, Session: session}
 }
 
-// owesAbort reports whether this bank must also abort an already closed attempt. That is needed if
-// the first abort was signed with a new identity, which an audit rejects because it is not on the
-// session's roster.
+// owesAbort reports whether this bank must add its own abort to an attempt that is already aborted.
+// That is needed if the first abort came from a member that has changed its identity since the
+// session began. An audit rejects that abort, because the new key is not on the session's roster.
 func (s Snapshot) owesAbort(session string) bool {
 	own := s.Fold.Seat(session, s.Self)
 	return s.Fold.Seat(session, s.Fold.Attempt(session).EndedBy).Former && own.Heads > 0 && !own.Aborted

@@ -14,7 +14,7 @@ type Inputs struct {
 	Export   string // digest of the export, mapping and bank codes; empty without an export
 	Codes    string // digest of the bank codes alone
 	Training string // digest of the labels, the settings for learning, and the earlier months
-	Visible  bool   // the settings let reported accounts send a score of 1
+	Visible  bool   // whether the settings reveal reported accounts by giving them a score of 1
 }
 
 // Record is the content of monthly.json, which tracks progress in a month's data folder. The folder
@@ -23,14 +23,16 @@ type Record struct {
 	Version int `json:"version"`
 
 	// The [Inputs] from which the data were prepared. Training and Codes are empty for data
-	// prepared only as history. Release 0.3.0 did not record Codes.
+	// prepared in [History] mode. Release 0.3.0 did not record Codes.
 	Export   string `json:"export"`
 	Codes    string `json:"codes,omitempty"`
 	Training string `json:"lessons,omitempty"`
 	Visible  bool   `json:"visible,omitempty"`
 
-	Files   string `json:"files,omitempty"`   // digest of the export files alone; empty in release 0.3.0
-	Refused string `json:"refused,omitempty"` // Export digest for which a changed mapping rejected the same files
+	Files string `json:"files,omitempty"` // digest of the export files alone; empty in release 0.3.0
+	// Refused is the value of Inputs.Export when a changed mapping last failed to read the
+	// unchanged export files. The existing data are kept while Inputs.Export has this value.
+	Refused string `json:"refused,omitempty"`
 
 	Alarms   alarm.List        `json:"alarms,omitempty"`   // alarms raised by the export or labels
 	Accepted string            `json:"accepted,omitempty"` // when a person accepted the alarms
@@ -38,7 +40,7 @@ type Record struct {
 	Undated  map[string]string `json:"undated,omitempty"`  // month assigned to each undated report, by account
 
 	Session    string   `json:"session,omitempty"`     // the session to which the data are bound
-	Labels     string   `json:"labels,omitempty"`      // digest of the report's inputs, including the labels
+	Labels     string   `json:"labels,omitempty"`      // digest of the labels and other inputs of report.html
 	LabelsFile string   `json:"labels_file,omitempty"` // path of the labels file; see config.LabelSource
 	TrainOn    []string `json:"train_on,omitempty"`    // additional labels that mean "reported"
 	Alerts     int      `json:"alerts,omitempty"`      // configured number of alerts, for analysis.Read
@@ -59,7 +61,7 @@ type Attempt struct {
 	Export  string `json:"export"`
 	Time    int64  `json:"time"`
 
-	Absent schema.Members `json:"absent,omitempty"` // omitted members, indexed by the member list of Terms
+	Absent schema.Members `json:"absent,omitempty"` // omitted members, by index in the month's member list
 }
 
 // Announcement caches the bank's last published state, so that it can be checked offline.

@@ -5,9 +5,9 @@ import (
 	"riskprop/schema"
 )
 
-// unbind detaches the data from a session that rejected them, as can happen after restoring a
-// backup with different inputs. The data can then be rebuilt, so restoring the original inputs is
-// enough to recover.
+// unbind returns a step that detaches the data from a session that rejected them because it was
+// begun with different data. That can happen after a backup is restored. Detached data can be
+// rebuilt, so the user only has to put back the original inputs to recover.
 func (s Snapshot) unbind() Step {
 	r := s.Record
 	r.Session = ""
@@ -20,8 +20,9 @@ func (s Snapshot) isOver(session string) bool {
 	return s.Fold.Attempt(session).Closed() || s.Fold.LeavesOut(session, s.Self)
 }
 
-// afterRefusal rebuilds the data for the session that rejected them, if the inputs have changed.
-// Otherwise the invocation fails, without retracting a "sent" or "done" announcement.
+// afterRefusal returns the next step after the session s.Refused has rejected the bank's data. If
+// the inputs have changed, the data are rebuilt. Otherwise the invocation fails, without retracting
+// a "sent" or "done" announcement.
 func (s Snapshot) afterRefusal() Step {
 	next, _ := s.dataStep()
 	fail := Step{Kind: Fail}
@@ -38,9 +39,9 @@ func (s Snapshot) afterRefusal() Step {
 	return s.conclude(schema.MonthFailed, fail)
 }
 
-// mayResume reports whether the bank has begun an attempt that it might resume without a review of
-// its alarms. Confirming that requires the log; see isResuming. If the alarm was announced, an
-// earlier invocation already found nothing to resume.
+// mayResume reports whether the local record shows an attempt that the bank might resume although
+// nobody has accepted the alarms. isResuming confirms this from the log. mayResume returns false
+// once the bank has announced "alarm", because an earlier invocation then found nothing to resume.
 func (s Snapshot) mayResume() bool {
 	return s.Mode == Run && s.Terms.Owns(s.Record.Attempt.Session) && s.Record.Announced.State != schema.MonthAlarm
 }

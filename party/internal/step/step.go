@@ -1,6 +1,7 @@
 // Package step decides what a bank does next in a month. [Next] is a pure function from a
 // [Snapshot] of all inputs to a [Step]. Its caller performs the step, takes a new snapshot, and asks
-// again: at the start, at each poll, and before each round that leads to the scores.
+// again. It does so at startup, whenever it polls for changes, and before each protocol round until
+// the scores are sent.
 //
 // Data are bound to a session once the [Record] assigns them to it. All times are Unix times in
 // seconds.
@@ -18,7 +19,7 @@ type Snapshot struct {
 	Self    string
 	Mode    Mode
 	Now     int64
-	Late    bool // the deadline has passed by the local clock and, if connected, the log's
+	Late    bool // the deadline has passed by the local clock and, if connected, by the log's clock
 	Terms   month.Terms
 	MaxRuns int // maximum runs per month, or 0 for no limit
 
@@ -26,7 +27,7 @@ type Snapshot struct {
 	Record  Record
 	Sent    []string // the month's sessions in which the bank has sent scores, or is about to
 	Results bool     // the scores of Record.Session exist on disk
-	Kept    string   // session under the current Terms whose data were set aside for a repeated run
+	Kept    string   // session under the current Terms whose data were archived when the month was repeated
 
 	Uploading bool // export files are still arriving; Inputs excludes them and no attempt begins
 
@@ -55,7 +56,7 @@ type Call struct {
 	Sending     bool              // the first score is about to be sent
 	Ended       string            // a session that has ended without a result during [TakePart]
 	Unusable    string            // a session that the bank has begun with other data, or on another log
-	Refused     string            // same as Unusable if different data were the cause
+	Refused     string            // equals Unusable if that session was begun with other data
 	Announced   schema.MonthEvent // last event published by this invocation
 }
 
@@ -64,7 +65,7 @@ type Step struct {
 	Kind    Kind
 	Session string
 	Edition uint32         // invitation edition that defines the session's terms; 0 for the latest
-	Absent  schema.Members // members to run without, indexed by the session's terms
+	Absent  schema.Members // members to omit, by index in the member list of the session's terms
 	Inputs  Inputs
 	Record  Record
 	Event   schema.MonthEvent
@@ -77,7 +78,7 @@ type Kind string
 const (
 	Prepare    Kind = "prepare"     // build data from Inputs; Session, if set, rejected the old data
 	Reuse      Kind = "reuse"       // like Prepare, but from the existing data instead of the export
-	Restore    Kind = "restore"     // restore the data set aside for Session
+	Restore    Kind = "restore"     // make Session's archived data the month's current data again
 	Save       Kind = "save"        // write Record to monthly.json
 	Load       Kind = "load"        // validate the data for a session and connect to the log
 	Connect    Kind = "connect"     // connect, however long it takes
@@ -93,13 +94,13 @@ const (
 const (
 	Idle      Kind = "idle"       // the bank is not a member
 	NoExport  Kind = "no-export"  // the export is missing or incomplete
-	Alarm     Kind = "alarm"      // a person must look at the export
+	Alarm     Kind = "alarm"      // a person must review and accept the alarms
 	Usable    Kind = "usable"     // the data of an earlier month are up to date
 	Checked   Kind = "checked"    // a dry run has passed
 	Done      Kind = "done"       // Session has results; the report may need updating with new labels
 	Stop      Kind = "stop"       // the invocation was cancelled while waiting
 	Fail      Kind = "fail"       // report the error that set Call.Broken, Ended or Unusable
-	Hold      Kind = "hold"       // Session is outdated, but aborting it would leave no further attempt
+	Hold      Kind = "hold"       // inputs or terms have changed, but no new attempt could replace Session
 	Late      Kind = "late"       // the deadline has passed
 	Clock     Kind = "clock"      // the local clock is wrong
 	OverLimit Kind = "over-limit" // the terms call for a new run, which would exceed max_runs

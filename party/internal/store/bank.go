@@ -1,7 +1,7 @@
 // Package store owns the files that a party keeps on its disk. It alone knows their layout:
 //
 //	data/MONTH/BANK/            a month's prepared data, with its record monthly.json
-//	data/MONTH/BANK.SESSION/    the same, set aside for the audit of an earlier session
+//	data/MONTH/BANK.SESSION/    an earlier session's data, archived for audits
 //	scores/SESSION/             the results of a run, with its record run.json
 //	scores/local/MONTH/         the local report of a month without results
 //	state/BANK-*, state/BANK.*  watermarks, records of sent scores and of exports, and holds
@@ -53,7 +53,8 @@ func (b Bank) ByMonth() bool { return len(b.dataParts()) > 1 }
 // DataDir returns the folder of a month's data.
 func (b Bank) DataDir(m Month) string { return filepath.Clean(strings.Join(b.dataParts(), string(m))) }
 
-// KeptDir returns the folder for month m's data once they are set aside for session.
+// KeptDir returns the folder in which the data that session used are archived when month m's data
+// are replaced.
 func (b Bank) KeptDir(m Month, session string) string { return keptDir(b.DataDir(m), session) }
 
 func keptDir(dir, session string) string { return dir + "." + session }
@@ -70,7 +71,8 @@ func (b Bank) SessionData(m Month, session string) (string, error) {
 	return KeptFor(b.DataDir(m), session), nil
 }
 
-// KeptFor returns the version of dir that was set aside for session, or dir if there is none.
+// KeptFor returns the path of session's archived copy of the data folder dir, or dir if there is no
+// such copy.
 func KeptFor(dir, session string) string {
 	if kept := keptDir(dir, session); schema.ValidateSession(session) == nil && Exists(kept) {
 		return kept
@@ -78,7 +80,8 @@ func KeptFor(dir, session string) string {
 	return dir
 }
 
-// Months returns the months found in the names of the data root's entries, oldest first.
+// Months returns the months that have an entry in the top-level data folder, oldest first. It
+// returns nil unless each month has its own folder.
 func (b Bank) Months() (months []Month, err error) {
 	if !b.ByMonth() {
 		return nil, nil
@@ -98,8 +101,8 @@ func (b Bank) Months() (months []Month, err error) {
 // dataRoot returns the folder that contains every month's data.
 func (b Bank) dataRoot() string { return filepath.Dir(b.dataParts()[0]) }
 
-// DataFolders returns month m's data folder and its related siblings: data set aside, users'
-// copies, and hidden folders left by killed invocations.
+// DataFolders returns month m's data folder and the related entries next to it: archived data of
+// earlier sessions, users' copies, and hidden temporary folders.
 func (b Bank) DataFolders(m Month) ([]string, error) {
 	parent, base := filepath.Split(b.DataDir(m))
 	paths, err := list(filepath.Clean(parent))
@@ -117,8 +120,8 @@ func (b Bank) HasScores(session string) bool {
 	return Exists(filepath.Join(b.RunDir(session), scoresFile))
 }
 
-// LocalDir returns the folder of a month's local report. It is nested one level deeper than session
-// results, so that it is not mistaken for one.
+// LocalDir returns the folder of a month's local report. It is one level deeper than the folders of
+// session results, so that it is not mistaken for one of them.
 func (b Bank) LocalDir(m Month) string { return filepath.Join(b.Scores, localFolder, string(m)) }
 
 // LocalPage returns the path of a month's local report, or "" if there is none.

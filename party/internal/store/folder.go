@@ -35,8 +35,9 @@ func (b Bank) lock(key string) (unlock func(), err error) {
 	return func() { _ = disk.UnlockAndClose(file) }, nil
 }
 
-// Suffixes of the hidden folders next to a month's data. Release 0.3.0 left unfinished data in
-// discardedFolder.
+// Suffixes of the hidden folders next to a month's data. replacedFolder holds the old data during a
+// replacement, and discardedFolder holds data to be deleted, including any unfinished data left by
+// release 0.3.0.
 const (
 	replacedFolder  = "replaced"
 	discardedFolder = "preparing"
@@ -66,9 +67,9 @@ func (b Bank) Unsettled(m Month) bool {
 }
 
 // Settle cleans up the old folder that [Bank.Replace] moved aside, even after a crash. If no
-// replacement was installed, it restores the folder. If the folder is needed to audit a run or
-// failed attempt, it keeps it and returns that session. Otherwise it moves users' files to the new
-// folder and deletes the rest.
+// replacement was installed, the old folder is restored. If the old data are needed to audit a run
+// or failed attempt, Settle moves them to [Bank.KeptDir] and returns the session's ID. Otherwise it
+// moves users' files to the new folder and deletes the rest.
 func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	dir := b.DataDir(m)
 	old, discarded := b.hiddenDir(m, replacedFolder), b.hiddenDir(m, discardedFolder)
@@ -82,7 +83,7 @@ func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	switch session := cmp.Or(record.Session, record.Failed); {
 	case !Exists(dir):
 		return "", os.Rename(old, dir)
-	// For an unfinished session, prefer data already set aside: the session began with those.
+	// If an unfinished session already has archived data, keep those: the session began with them.
 	case record.Finished(), session != "" && !Exists(b.KeptDir(m, session)):
 		if err := moveAside(b.KeptDir(m, session), moved); err != nil {
 			return "", err
@@ -113,7 +114,8 @@ func freePath(path string) string {
 // Moved is called after a user's folder is renamed because riskprop needs its name.
 type Moved func(from, to string)
 
-// moveAside renames any existing entry at path. Failing instead would hold up the other banks.
+// moveAside renames the file or folder at path, if any, to an unused name. Treating the name
+// conflict as an error would hold up the other banks.
 func moveAside(path string, moved Moved) error {
 	free := freePath(path)
 	if free == path {
@@ -135,7 +137,8 @@ func (b Bank) CheckRunOwner(session string) error {
 	return nil
 }
 
-// ClaimRunDir moves the folder of a session's results aside if it is a copy of another session's.
+// ClaimRunDir frees the folder name for session's results. If a folder of that name holds the
+// results of a different session, ClaimRunDir renames it.
 func (b Bank) ClaimRunDir(session string, moved Moved) error {
 	run := ReadRun(b.RunDir(session))
 	if b.Scores == "" || run.Err != nil || run.inPlace() {
@@ -163,7 +166,8 @@ func moveForeign(from, to string) error {
 	return disk.SyncFolder(to)
 }
 
-// KeptSessions returns the runs of a month whose data [Bank.Settle] has set aside.
+// KeptSessions returns the IDs of month m's runs whose data [Bank.Settle] has archived in
+// [Bank.KeptDir].
 func (b Bank) KeptSessions(m Month) (sessions []string) {
 	dirs, _ := b.DataFolders(m) // the error is reported when the month is prepared
 	for _, dir := range dirs {
@@ -183,8 +187,9 @@ func RemoveCache(dir string) error {
 	return content.Remove()
 }
 
-// ReplaceLocal replaces month m's local report, or removes it if files is nil. A crash may leave a
-// partial report, but never a mix of two, or the HTML page without the other files.
+// ReplaceLocal replaces month m's local report, or removes it if files is nil. A crash may leave an
+// incomplete report. It never leaves a mix of old and new files, nor the HTML page without the
+// other files.
 func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 	dir := b.LocalDir(m)
 	if run := ReadRun(dir); run.Err == nil && (run.Local == nil || run.Bank != b.Name) {
