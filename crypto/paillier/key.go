@@ -10,10 +10,11 @@
 // adds their plaintexts, and raising a ciphertext to a power multiplies its plaintext. Ciphertexts
 // are processed in batches, as vectors of [Key.Ring]; package modular does the arithmetic.
 //
-// To decrypt c, its owner publishes only R = c mod N = r^N, which does not depend on m. The parties
-// jointly compute the N-th root r of R, as in threshold RSA signatures [Sho00] (Shoup, "Practical
-// threshold signatures") with the public exponent N. Anyone who has c and r can compute m.
-// [Key.Prove] proves that a partial decryption used the correct key share.
+// To decrypt c, its owner publishes only the residue R = c mod N = r^N mod N, which does not depend
+// on m. Each party raises R to its key share, which gives a partial decryption. Combining these
+// yields the N-th root r of R, as in threshold RSA signatures [Sho00] (Shoup, "Practical threshold
+// signatures") with the public exponent N. Anyone who has c and r can compute m. [Key.Prove] proves
+// that a partial decryption used the correct key share.
 //
 // # Rules for callers
 //
@@ -27,10 +28,11 @@
 //
 // # Assumptions
 //
-// [Key.Rerandomize] multiplies by h_s^α. It is secure if h_s^α is indistinguishable from a random
-// N-th residue r^N with Jacobi symbol (r/N) = 1. This rests on the decisional composite residuosity
-// assumption, which Paillier's encryption needs anyway, and on the assumption that exponents with
-// half as many bits as N behave like full-size ones [DJN10].
+// [Key.Rerandomize] multiplies by h_s^α, where h_s = h^N is a public base (see [RandomizerBase])
+// and α is random. This is secure if h_s^α is indistinguishable from a random N-th residue r^N with
+// Jacobi symbol (r/N) = 1. That rests on the decisional composite residuosity assumption, which
+// Paillier's encryption needs anyway, and on the assumption that exponents with half as many bits
+// as N behave like full-size ones [DJN10].
 //
 // [DJN10] also requires gcd(p-1, q-1) = 2, which is not enforced here, because nobody knows p and
 // q. The gcd has no odd prime factor up to the number of parties, since p ≡ q ≡ -1 modulo those
@@ -40,7 +42,7 @@
 //
 // [Key.RerandomizeFull] needs none of these additional assumptions but is slower.
 //
-// [Derivation] holds the integer arithmetic that turns the pieces of p and q into key shares.
+// [Derivation] computes the key shares from the parties' additive shares of N's factors p and q.
 //
 // This package is exported for riskprop's own protocol. Programs should use
 // [riskprop/party/riskprop].
@@ -65,19 +67,19 @@ type Params struct {
 	HS        *big.Int // h_s, the base used for re-randomization; see RandomizerBase
 	Parties   int      // number of parties, n
 	Threshold int      // threshold t: any t+1 parties can decrypt, while t learn nothing
-	Kappa     int      // statistical security of the sharings, in bits
+	Kappa     int      // statistical security of the secret sharing, in bits
 
-	// Verification[j-1] is party j's verification key V_j = v^u_j mod N, where v = Y^N mod N and
-	// u_j is the share from Derivation.KeyShare. Y is a unit that must be derived by hashing the
-	// transcript.
+	// Y is a unit modulo N that must be derived by hashing the key generation's transcript.
+	// Verification[j-1] is the key that verifies party j's partial decryptions: V_j = v^u_j mod N,
+	// where v = Y^N mod N and u_j is the party's key share (see Derivation.KeyShare).
 	Y            *big.Int
 	Verification []*big.Int
 }
 
-// Validate checks that the public key is well formed: the parameters are in range, n >= 2t+1, n >=
-// 3, N ≡ 1 (mod 4), N has at most 4096 bits and no prime factor up to n, and h_s, y and the
-// verification keys are units. NewKey additionally checks that any t+1 verification keys recover y,
-// the N-th root of v, up to sign.
+// Validate checks that the public key is well formed. In addition to the conditions of
+// [Derivation.Validate], N must have at most 4096 bits, there must be one verification key per
+// party, and HS, Y and the verification keys must be units. Unlike NewKey, Validate does not check
+// that the verification keys are consistent with each other and with Y.
 func (p Params) Validate() error {
 	if err := p.derivation().Validate(); err != nil {
 		return err
@@ -117,9 +119,9 @@ type Key struct {
 
 	ring       *modular.Ring             // ring of ciphertexts, modulo N²
 	residues   *modular.Ring             // ring of residues and partial decryptions, modulo N
-	randomizer func() *modular.FixedBase // powers of h_s, computed on first use
+	randomizer func() *modular.FixedBase // returns a table of powers of HS, built on first use
 	shareBits  int
-	correction *big.Int        // the exponent w in Decrypt's formula
+	correction *big.Int        // public exponent used to combine partial decryptions; w in Decrypt
 	base       *modular.Vector // base of the verification keys, v = y^N mod N
 }
 
@@ -168,9 +170,9 @@ func (k *Key) Embed(ms []*big.Int) *modular.Vector {
 	return k.ring.Vector(values)
 }
 
-// Rerandomize multiplies every ciphertext by fresh randomness h_s^α [DJN10]. The exponents α are
-// uniform with half as many bits as N, rounded up. They are read from r with sample.Bits, in the
-// order of the ciphertexts.
+// Rerandomize multiplies every ciphertext by HS^α, a fresh encryption of zero [DJN10]. Each α is
+// uniformly random and has half as many bits as N, rounded up. The exponents are read from r with
+// sample.Bits, in the order of the ciphertexts.
 func (k *Key) Rerandomize(r io.Reader, v *modular.Vector) *modular.Vector {
 	return k.RerandomizeEach(func(int) io.Reader { return r }, v)
 }
@@ -191,8 +193,8 @@ func (k *Key) RerandomizeFull(r io.Reader, v *modular.Vector) *modular.Vector {
 	return k.RerandomizeFullEach(func(int) io.Reader { return r }, v)
 }
 
-// RerandomizeFullEach is like RerandomizeFull but reads each ρ from a separate stream, chosen by
-// the index of the ciphertext.
+// RerandomizeFullEach is like RerandomizeFull but reads the randomness for ciphertext i from
+// stream(i).
 func (k *Key) RerandomizeFullEach(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	units := make([]*big.Int, v.Len())
 	for i := range units {
@@ -240,12 +242,13 @@ func (k *Key) chunks(data []byte) iter.Seq[[]byte] {
 	return slices.Chunk(data, chunkLength*k.residues.Width())
 }
 
-// RandomizerBits returns the bit length of the exponent α in a randomizer h_s^α mod n².
+// RandomizerBits returns the bit length of the random exponents that [Key.Rerandomize] uses with
+// the modulus n.
 func RandomizerBits(n *big.Int) int { return (n.BitLen() + 1) / 2 }
 
-// RandomizerBase returns h_s = (-y² mod n)^n mod n² [DJN10]. The unit y of Z_n must be derived from
-// the transcript by hashing, so that nobody knows anything else about it. The modulus n must be odd
-// and have at most 4096 bits.
+// RandomizerBase returns h_s = (-y² mod n)^n mod n², the base for re-randomization [DJN10]. y must
+// be a unit modulo n that is derived by hashing the transcript, so that no party can choose it or
+// has special knowledge of it. The modulus n must be odd and have at most 4096 bits.
 func RandomizerBase(y, n *big.Int) *big.Int {
 	h := new(big.Int).Mul(y, y)
 	h.Mod(h.Neg(h), n)

@@ -16,13 +16,13 @@ var (
 	// ErrVerification is returned by NewKey if the verification keys are inconsistent, which means
 	// that some party published an incorrect key or holds an incorrect share.
 	ErrVerification = errors.New("the verification keys are inconsistent")
-	// ErrProof is returned by Verify if the partial decryptions do not come from the party's key
-	// share.
+	// ErrProof is returned by Verify if a proof fails to show that the partial decryptions were
+	// computed with the party's key share.
 	ErrProof = errors.New("the partial decryptions were not made with the party's share of the key")
 )
 
-// challengeBits is the bit length of a proof's challenge and of the coefficients that combine a
-// batch into one value.
+// challengeBits is the bit length of a proof's challenge, and of the pseudorandom exponents that
+// Key.combine uses to reduce a batch to one value.
 const challengeBits = 128
 
 // Statement is the claim that a proof establishes: Party computed Partials from Residues with its
@@ -42,11 +42,12 @@ func (k *Key) responseBits() int { return k.nonceBits() + 1 }
 
 func (k *Key) nonceBits() int { return k.shareBits + 2*challengeBits }
 
-// Prove returns a proof that the partial decryptions in s are correct: log_v(V_j) = log_R(ρ) for
-// every residue R and its partial decryption ρ. It is a Chaum-Pedersen proof in a group of unknown
-// order, as in [Sho00], batched as in [BGR98] (Bellare, Garay and Rabin, "Fast batch verification
-// for modular exponentiation and digital signatures"). All inputs are squared, so the proof does
-// not cover signs; Decrypt corrects a wrong sign.
+// Prove returns a proof that the partial decryptions in s were computed with the prover's key
+// share. That is, log_v(V_j) = log_R(ρ) for every residue R and its partial decryption ρ, where V_j
+// is the prover's verification key and v is its base. It is a Chaum-Pedersen proof in a group of
+// unknown order, as in [Sho00], batched as in [BGR98] (Bellare, Garay and Rabin, "Fast batch
+// verification for modular exponentiation and digital signatures"). The proof works on squares, so
+// it cannot distinguish ρ from -ρ; Decrypt corrects a wrong sign.
 //
 // Forging a proof for incorrect partial decryptions requires finding an element of small order
 // modulo N other than ±1.
@@ -89,8 +90,8 @@ func (k *Key) Verify(s Statement, proof []byte) error {
 	return nil
 }
 
-// HasShare reports whether share matches the verification key of party. Parties are numbered from
-// 1.
+// HasShare reports whether share is the key share that matches the given party's verification key.
+// Parties are numbered from 1.
 func (k *Key) HasShare(party int, share *big.Int) bool {
 	if share == nil || share.BitLen() > k.shareBits {
 		return false
@@ -100,20 +101,21 @@ func (k *Key) HasShare(party int, share *big.Int) bool {
 	return k.squares(key).At(0).Cmp(k.squares(want).At(0)) == 0
 }
 
-// bases returns the proof's two bases: the verification base v and the combined residues of s.
+// bases returns the two values that the prover claims to have raised to its key share: k.base, and
+// s.Residues combined into one value.
 func (k *Key) bases(digest [32]byte, s Statement) *modular.Vector {
 	return modular.Concat(k.base, k.combine(digest, s.Residues))
 }
 
-// powers returns the claimed powers of the proof's two bases: the verification key V_j and the
-// combined partial decryptions of s.
+// powers returns the claimed results of raising k.bases to the prover's key share: the prover's
+// verification key, and s.Partials combined into one value.
 func (k *Key) powers(digest [32]byte, s Statement) *modular.Vector {
 	return modular.Concat(k.residues.Vector(k.Verification[s.Party-1:s.Party]), k.combine(digest, s.Partials))
 }
 
 func (k *Key) squares(v *modular.Vector) *modular.Vector { return v.Mul(v) }
 
-// digest hashes s together with N, y and the prover's verification key.
+// digest hashes s together with k.N, k.Y and the prover's verification key.
 func (k *Key) digest(s Statement) [32]byte {
 	var digest [32]byte
 	numbers := binary.BigEndian.AppendUint32(nil, uint32(s.Party))
@@ -154,9 +156,10 @@ func (k *Key) combine(digest [32]byte, data []byte) *modular.Vector {
 	return halves.Slice(0, 1).Exp(new(big.Int).Lsh(big.NewInt(1), 64)).Mul(halves.Slice(1, 2))
 }
 
-// hasConsistentVerificationKeys reports whether the first t verification keys, combined with each
-// remaining key in turn, recover y, the N-th root of v, up to sign. At least t+1 keys come from
-// honest parties and are correct, so passing this check implies that the others are correct too.
+// hasConsistentVerificationKeys reports whether the verification keys agree with each other and
+// with k.Y. Each key is a partial decryption of Y^N, so any t+1 of them must yield the root Y, up
+// to sign, where t is the threshold. The check combines the first t keys with each remaining key in
+// turn. At least t+1 keys come from honest parties, so if it passes, the others are correct too.
 func (k *Key) hasConsistentVerificationKeys() bool {
 	keys, want := k.squares(k.residues.Vector(k.Verification)), k.squares(k.residues.Vector([]*big.Int{k.Y}))
 	correction := k.squares(k.base).Exp(k.correction)

@@ -23,8 +23,8 @@ func (k *Key) Signs() *Signs {
 	panic("paillier: no number has the Jacobi symbol -1")
 }
 
-// Randomize reads a random bit from stream(i) for each ciphertext i. If the bit is set, it flips
-// the ciphertext's Jacobi symbol by multiplying by u^N.
+// Randomize reads a random bit from stream(i) for each ciphertext i, and flips the ciphertext's
+// Jacobi symbol if the bit is set. The plaintexts do not change.
 func (s *Signs) Randomize(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	coins := make([]*big.Int, v.Len())
 	for i := range coins {

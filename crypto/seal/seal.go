@@ -1,9 +1,9 @@
-// Package seal encrypts messages from one party to another. It also provides the system's key
+// Package seal encrypts messages from one party to another. It also provides the protocol's key
 // derivation function.
 //
-// All messages of a session are stored on a log whose servers can read every record, so a message
-// for one party is encrypted ("sealed") for that party. The result is called a box. A party
-// recovers from a crash by replaying the log, which places two requirements on the encryption:
+// A session's messages are stored on a log whose servers can read every record, so a private
+// message is encrypted ("sealed") for its recipient. The result is called a box. A party recovers
+// from a crash by replaying the log, which places two requirements on the encryption:
 //
 //   - Sealing must be deterministic. After a restart a party must write exactly the bytes it wrote
 //     before; otherwise two versions of one record would compete for the same slot. So there is no
@@ -39,12 +39,12 @@ import (
 	"hash"
 )
 
-// Overhead is the number of bytes by which a box is longer than its plaintext: the synthetic
-// initialization vector and the GCM tag.
+// Overhead is the number of bytes that sealing adds to a plaintext: the synthetic initialization
+// vector and the GCM tag.
 const Overhead = sha256.Size + 16
 
-// ErrOpen is returned for a box that was altered, or was sealed by a different pair or with a
-// different context.
+// ErrOpen is returned by [Pair.Open] if a sealed message was altered, or was sealed by a different
+// Pair or with a different context.
 var ErrOpen = errors.New("seal: box does not open")
 
 // PrivateKey is an X25519 private key.
@@ -55,7 +55,7 @@ type PrivateKey struct{ key *ecdh.PrivateKey }
 func NewPrivateKey(seed [32]byte) *PrivateKey {
 	key, err := ecdh.X25519().NewPrivateKey(seed[:])
 	if err != nil {
-		panic("seal: " + err.Error()) // cannot happen: only a wrong length is rejected
+		panic("seal: " + err.Error()) // only possible in FIPS 140-only mode, which forbids X25519
 	}
 	return &PrivateKey{key}
 }
@@ -99,10 +99,10 @@ func (p *Pair) Secret() [32]byte { return p.secret }
 // Format prints the name of the type instead of the secret, whatever the verb.
 func (Pair) Format(f fmt.State, _ rune) { fmt.Fprint(f, "seal.Pair") }
 
-// Seal encrypts plaintext for the other party. The context binds the box to its position on the
-// log, and consists of the slot's subject and the preceding transcript. Open must be given the same
-// context. A Pair is symmetric, so it is the subject, which names sender and recipient, that fixes
-// the direction.
+// Seal encrypts plaintext for the other party. Open must be given the same context. Callers pass
+// the message's NATS subject and the preceding transcript hash, which binds the box to its position
+// on the log. A Pair uses the same secret in both directions, so only the subject distinguishes the
+// sender from the recipient.
 func (p *Pair) Seal(plaintext []byte, context ...[]byte) []byte {
 	vector := p.syntheticIV(plaintext, context)
 	out := make([]byte, sha256.Size, len(plaintext)+Overhead)
@@ -147,8 +147,8 @@ func (p *Pair) syntheticIV(plaintext []byte, context [][]byte) [32]byte {
 	return [32]byte(mac.Sum(nil))
 }
 
-// aead returns AES-256-GCM under a key that encrypts only one plaintext, which is why the nonce can
-// be zero.
+// aead returns AES-256-GCM under a key derived from the synthetic initialization vector and
+// context. Each such key encrypts only one plaintext, so a zero nonce is safe.
 func (p *Pair) aead(vector [32]byte, context [][]byte) cipher.AEAD {
 	key := Derive(p.secret[:], "riskprop/v1 box key", append([][]byte{vector[:]}, context...)...)
 	block, err := aes.NewCipher(key[:])
@@ -162,13 +162,13 @@ func (p *Pair) aead(vector [32]byte, context [][]byte) cipher.AEAD {
 	return aead
 }
 
-// Derive is the only key derivation function of the system: HKDF-SHA-256 (RFC 5869) without salt.
-// The info string consists of the label and the parts, each preceded by its length in 4 bytes, so
-// that different lists of parts never give the same string.
+// Derive derives a key from secret using HKDF-SHA-256 (RFC 5869) without salt. It is the protocol's
+// key derivation function. The info string consists of label and parts, each preceded by its 4-byte
+// length, so that different lists of parts never give the same string.
 func Derive(secret []byte, label string, parts ...[]byte) [32]byte {
 	key, err := hkdf.Extract(sha256.New, secret, nil)
 	if err != nil {
-		panic("seal: " + err.Error()) // cannot happen: Extract accepts a secret of any length
+		panic("seal: " + err.Error()) // only possible in FIPS 140-only mode, for a short secret
 	}
 	// Compute the first block of HKDF-Expand directly. Calling hkdf.Expand would require copying
 	// the parts, which can be gigabytes long.

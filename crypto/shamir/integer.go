@@ -11,14 +11,14 @@ import (
 
 // Limits on the parameters of [Integer].
 const (
-	MaxParties = 31  // with more parties, Δ = n! would dominate the size of every share
+	MaxParties = 31  // with more parties, the scaling factor n! would dominate the size of every share
 	MinKappa   = 40  // customary minimum for statistical security, in bits
 	MaxKappa   = 256 // more bits would lengthen the shares for no benefit
 )
 
-// Integer is a sharing over the integers among n = Parties parties with threshold t: any t+1 shares
-// determine the secret, and t shares hide it up to a statistical distance of 2^-Kappa [TNO19]. A
-// secret with |secret| <= bound is shared by the polynomial
+// Integer is a secret sharing scheme over the integers, for n = Parties and t = Threshold. Any t+1
+// shares determine the secret, and t shares hide it up to a statistical distance of 2^-Kappa
+// [TNO19]. A secret with |secret| <= bound is shared by the polynomial
 //
 //	f(x) = Δ·secret + Σ_{k=1..t} a_k·x^k,   a_k uniform in [0, 2^Kappa·Δ²·bound),   Δ = n!
 //
@@ -53,9 +53,10 @@ func (s Integer) Delta() *big.Int {
 	return new(big.Int).MulRange(1, int64(s.Parties))
 }
 
-// Share returns the shares f(1), ..., f(n) of secret. If several dealers share secrets, the sums of
-// their shares are a sharing of Δ times the sum of the secrets. The coefficients of x, ..., x^t are
-// read from r in this order with sample.Below. Share panics unless |secret| <= bound and bound > 0.
+// Share returns the shares f(1), ..., f(n) of secret, for a random polynomial f with f(0) =
+// Δ·secret (see [Integer]). Adding the shares of several secrets gives shares of their sum, also
+// scaled by Δ. The coefficients of x, ..., x^t are read from r in this order with sample.Below.
+// Share panics unless |secret| <= bound and bound > 0.
 func (s Integer) Share(r io.Reader, secret, bound *big.Int) []*big.Int {
 	if bound.Sign() <= 0 || secret.CmpAbs(bound) > 0 {
 		panic("shamir: the secret exceeds its bound")
@@ -74,7 +75,7 @@ func (s Integer) Share(r io.Reader, secret, bound *big.Int) []*big.Int {
 }
 
 // ShareBound returns the largest absolute value of a share that Share can return for this bound:
-// Δ·bound + Σ_{k=1..t} (2^Kappa·Δ²·bound - 1)·n^k. It is public.
+// Δ·bound + Σ_{k=1..t} (2^Kappa·Δ²·bound - 1)·n^k. The result does not depend on the secret.
 func (s Integer) ShareBound(bound *big.Int) *big.Int {
 	largest := s.maskRange(bound)
 	largest.Sub(largest, big.NewInt(1))
@@ -83,9 +84,10 @@ func (s Integer) ShareBound(bound *big.Int) *big.Int {
 	return evaluate(coefficients, s.Parties)
 }
 
-// Lagrange returns the integers Δ·λ_j, in the order of points, such that Δ·f(0) = Σ Δ·λ_j·f(j) for
-// every polynomial f of degree below len(points). They can be negative, and their sum is Δ.
-// Lagrange panics if a point is not in 1..n or appears twice.
+// Lagrange returns the Lagrange coefficients λ_j of points, in order, multiplied by Δ = n! to make
+// them integers. For every polynomial f of degree below len(points), Δ·f(0) = Σ Δ·λ_j·f(j). The
+// results can be negative, and their sum is Δ. Lagrange panics if a point is not in 1..n or appears
+// twice.
 func (s Integer) Lagrange(points []int) []*big.Int {
 	checkPoints(points)
 	delta := s.Delta()

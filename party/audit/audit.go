@@ -19,10 +19,11 @@
 //
 // A session passes verification ("holds") if the log contains everything that its members signed,
 // from the first round to an outcome that those records justify. If the session ended without a
-// result, the replay must end the same way for the same reason. A single member can sign such an
-// ending and truncate its file there; the report points this out, and another copy would expose it.
-// A session fails verification if a record is missing or altered, if the members signed different
-// histories, if it violates its month's terms, or if it has not ended.
+// result, the replay must end the same way for the same reason. A single member could fake such an
+// ending by signing an abort and truncating its evidence file there. The report points this out,
+// and comparison with another copy would expose it. A session fails verification if a record is
+// missing or altered, if the members signed different histories, if it violates its month's terms,
+// or if it has not ended.
 //
 // A program needs [Options] and [Report], and [View] to receive the events of a replay. The rest is
 // exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
@@ -64,8 +65,8 @@ type Options struct {
 	Consortium string   // consortium file with the trusted public keys; defaults to the one in Config
 	IgnoreLag  []string // members whose latest heads may be missing from the log, with only a warning
 
-	// Agreed is an optional session file that the signed parameters must match. If Month is also
-	// set, only attempts at that session are considered.
+	// Agreed is an optional session file. The parameters that the members signed for that session
+	// must match it. If Month is also set, only that session and its retries are considered.
 	Agreed *config.Session
 
 	As     string // member whose computation is replayed, using the identity in Config
@@ -77,7 +78,8 @@ type Options struct {
 	// the one in Config.
 	Identity string
 
-	// Evidence lists folders that contain exported sessions and saved heads. Only [List] uses it.
+	// Evidence lists folders that contain files written by [Export] and [SaveHeads]. Only [List]
+	// uses it.
 	Evidence []string
 
 	// Until is the last month that [List] covers, or empty for no limit. It applies only if the
@@ -100,8 +102,8 @@ type Trace struct {
 	// for reporting log outages.
 	Follow func(ctx context.Context, t *session.Tracker, outage func() (jet.Outage, bool)) error
 
-	// View receives the events of the replay. If a file is damaged, it receives the events that
-	// precede the damage.
+	// View receives the events of the replay. If an evidence file is damaged, View still receives
+	// the events that precede the damage.
 	View View
 }
 
@@ -133,7 +135,7 @@ func (o Options) Validate() error {
 
 // Verify audits the sessions selected by o. The error wraps [ErrRefuted] if verification fails, and
 // is [ErrUnfinished] if a session on a live log has not ended yet. In both cases Verify also
-// returns a report, unless a file is damaged.
+// returns a report, unless the evidence is too damaged or incomplete to be audited.
 func Verify(ctx context.Context, o Options) (*Report, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
@@ -203,7 +205,8 @@ func (a *audit) run(ctx context.Context) (*Report, error) {
 	if err := a.open(ctx); err != nil {
 		return nil, err
 	}
-	// With --follow, a lagging log is not an error, because the audit waits for the missing heads.
+	// With --follow, it is not an error if some signed heads are not visible on the log yet,
+	// because the audit waits for them.
 	if err := a.checkLag(ctx, a.Session); err != nil && !(a.Follow && errors.Is(err, client.ErrLagging)) {
 		return nil, err
 	}
@@ -263,8 +266,8 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 	return r, context.Cause(ctx)
 }
 
-// checkAgreed returns an error if a.Agreed describes the same session as signed but with different
-// parameters.
+// checkAgreed returns an error if the session file a.Agreed differs from the parameters that the
+// members signed. It returns nil if a.Agreed is unset or is for another session.
 func (a *audit) checkAgreed(s *source, signed *session.Description) error {
 	if a.Agreed == nil || a.Agreed.ID != signed.ID || a.Agreed.Kind != signed.Proto {
 		return nil
@@ -281,9 +284,9 @@ func errNoSession(id, source string) error {
 		"sessions (for an older one, set log in the configuration, or pass --consortium)", id, source)
 }
 
-// checkReplayOptions returns an error if r does not cover the member replay that the options
-// requested: several propagations were replayed with the same data, the grant's session was not
-// audited, or there are no scores to compare with a.Scores.
+// checkReplayOptions returns an error if the options for replaying a member do not fit the sessions
+// in r. That is the case if several propagations were replayed with the same data, if the grant's
+// session was not audited, or if there are no scores to compare with a.Scores.
 func (a *audit) checkReplayOptions(r *Report) error {
 	runs := 0
 	for _, s := range r.Sessions {

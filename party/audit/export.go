@@ -18,9 +18,9 @@ import (
 )
 
 // Export copies the session selected by o.Session or o.Month from the log named in o.Config to a
-// new file. A propagation's key generation is included unless alone is set. Calling Export again
-// resumes an interrupted export. If the file is missing a part that the session needed, the error
-// wraps [ErrRefuted].
+// new file. If the session uses a key from a separate key generation, that is copied too, unless
+// alone is true. Calling Export again resumes an interrupted export. If the file is missing a
+// message part that the session needed, the error wraps [ErrRefuted].
 func Export(ctx context.Context, o Options, file string, alone bool) error {
 	a := newAudit(o.forLog())
 	defer a.close()
@@ -104,8 +104,9 @@ func (a *audit) warnOfOtherRuns(ctx context.Context, exported *Session) {
 	}
 }
 
-// checkExport audits an exported file that is missing signed parts. It takes a replay to
-// distinguish a lost part from one that was never published and never needed.
+// checkExport audits an exported file in which some message parts that the members signed are
+// missing. Only a replay can tell whether such a part was lost, or was never published because the
+// session did not need it.
 func (a *audit) checkExport(ctx context.Context, path string) error {
 	file, err := openFile(ctx, path)
 	if err != nil {
@@ -147,8 +148,8 @@ func errIncompleteExport(ctx context.Context, err error) error {
 	return fmt.Errorf(text+"%w", err)
 }
 
-// sessionsToExport returns the sessions in found. Unless alone is set, each propagation is preceded
-// by its key generation.
+// sessionsToExport returns the sessions in found. Unless alone is true, a session that uses a
+// separate key generation is preceded by it.
 func sessionsToExport(found []*session.Description, alone bool) []party.Session {
 	var sessions []party.Session
 	for _, s := range found {

@@ -18,8 +18,10 @@ import (
 // Listing holds the sessions found by [List].
 type Listing struct {
 	Sessions []*Session // ordered by start time
-	Others   []string   // IDs of sessions that belong to an earlier consortium
-	Register *Register  // nil unless the consortium file is an invitation
+	// Others holds the IDs of sessions whose signatures do not match the consortium's keys,
+	// typically because they belong to an earlier consortium.
+	Others   []string
+	Register *Register // nil unless the consortium file is an invitation
 
 	sources []string
 }
@@ -44,10 +46,10 @@ func (o Options) forLog() Options {
 	return Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace}
 }
 
-// List replays the sessions that began at or after since on the log named in o.Config. If the
-// consortium file is an invitation, List reads all of the invitation's logs, the party's saved
-// heads and o.Evidence, and also builds the register. o.Config may be empty if o.Evidence and
-// o.Consortium are set.
+// List replays and lists the sessions on the log named in o.Config. The list omits sessions that
+// began before the given time. If the consortium file is an invitation, List also builds the
+// register. For that it reads the invitation's accessible logs, the party's files from [SaveHeads]
+// and the folders in o.Evidence. o.Config may be empty if o.Evidence and o.Consortium are set.
 func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	a := newAudit(o.forLog())
 	defer a.close()
@@ -104,8 +106,8 @@ func (l *Listing) Text(all bool) string {
 	return text
 }
 
-// list replays the sessions in log that began at or after since. It also returns the IDs of
-// sessions that belong to other consortia; see [heads.Sessions].
+// list replays the sessions in log, skipping any that began before the given time. It also returns
+// the IDs of sessions that belong to other consortia; see [heads.Sessions].
 func (r *replayer) list(
 	ctx context.Context, log *source, since time.Time,
 ) (list []*Session, others []string, err error) {

@@ -12,8 +12,8 @@ import (
 	"riskprop/party/session"
 )
 
-// listMonths lists the sessions held under the invitation in known and builds the register of its
-// months.
+// listMonths implements [List] for a consortium file that is an invitation. It lists the sessions
+// and builds the month-by-month register.
 func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since time.Time) (*Listing, error) {
 	var p *config.Party
 	if a.client != nil {
@@ -49,12 +49,12 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 	return listing, nil
 }
 
-// lister replays sessions for the register. It adds each one to listing if it began at or after the
-// since time passed to List.
+// lister implements [register.Verifier]. It replays sessions for the register, and collects the
+// sessions within the period requested from [List] in a Listing.
 type lister struct {
 	sources   map[*register.Source]*source
 	base      *replayer             // template for new replayers
-	replayers map[*source]*replayer // indexed by the source that holds the key generation
+	replayers map[*source]*replayer // cached replayers, one for each source of key generations
 	listing   *Listing
 }
 
@@ -70,8 +70,8 @@ func (l *lister) Replay(ctx context.Context, c register.Copy) (evidence.Replay, 
 	return s.summary(), nil
 }
 
-// session replays c. An exported session is verified in full; for a session on a live log, only the
-// outcome is determined.
+// session replays the session that c identifies. An exported session is verified in full. For a
+// session on a live log, it reads only the records needed to determine the outcome.
 func (l *lister) session(ctx context.Context, c register.Copy) (*Session, error) {
 	src, keys := l.sources[c.Source], l.sources[c.KeySource]
 	if l.replayers[keys] == nil {

@@ -17,10 +17,13 @@ import (
 	"riskprop/schema"
 )
 
-// findMonth sets a.Session to the latest attempt for a.Month that all members have started, so that
-// a repeat still waiting for members does not hide an earlier result. If there is none, or a.Follow
-// is set, it selects the latest attempt. Unless a.Agreed is set, sessions that the invitation does
-// not name are considered only if the evidence files contain no other attempt.
+// findMonth resolves a.Month, if set, to a session ID and stores it in a.Session. It prefers the
+// latest attempt that all members have started, so that a rerun still waiting for members does not
+// hide an earlier result. If there is no such attempt, or a.Follow is set, it selects the latest
+// attempt.
+//
+// If a.Agreed is set, only that session and its retries are candidates. Otherwise, sessions that
+// the invitation names take precedence over any others.
 func (a *audit) findMonth(ctx context.Context) error {
 	if a.Month == "" {
 		return nil
@@ -76,7 +79,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 // a.Month, oldest first. If a.Follow is set, it includes attempts that nobody has started, so the
 // last element is the current attempt.
 func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Description, err error) {
-	s := *a.sources.first() // copy, so that the snapshot below does not stop the audit from following the log
+	s := *a.sources.first() // snapshot a copy, so that the original source still sees new records
 	if s.known.Invitation == nil {
 		return nil, fmt.Errorf("%s is not an invitation, so it has no months: use --session instead of --month",
 			a.Consortium)
@@ -117,8 +120,9 @@ func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Descript
 	return attempts, nil
 }
 
-// runsOf returns the terms of each agreed run of the named month, oldest first. Runs are
-// distinguished by session ID; if several editions use the same ID, the latest terms apply.
+// runsOf returns the terms of each run that v schedules for the named month, oldest first. Runs are
+// distinguished by session ID. If several editions of v use the same ID, the latest edition's terms
+// apply.
 func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) {
 	if _, err := v.Terms(name); err != nil {
 		return nil, err
@@ -130,8 +134,8 @@ func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) 
 	return runs, nil
 }
 
-// runIndex returns the index of the agreed run of a.Month that s belongs to, or -1 if there is
-// none.
+// runIndex returns the index of the run that s belongs to, among the runs that the invitation
+// schedules for a.Month. It returns -1 if s belongs to none of them.
 func (a *audit) runIndex(s *session.Description) int {
 	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
@@ -142,8 +146,9 @@ func (a *audit) runIndex(s *session.Description) int {
 }
 
 // attemptsInFiles returns the sessions for a.Month in the evidence files, oldest first. The files
-// do not contain the month's events, so sessions are sorted by the invitation's order of runs, if
-// available, then by max_runs, which a repeat raises, and then by attempt number.
+// do not record the order of attempts, so it is inferred. Sessions are sorted by the invitation's
+// order of runs, if available, then by max_runs, which is raised when a month is repeated, and then
+// by attempt number.
 func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Description, err error) {
 	for _, s := range a.sources.list {
 		sessions, err := a.sessionsOf(ctx, s)

@@ -42,8 +42,8 @@ func (r *Register) Err() error {
 	return fmt.Errorf("%w: the register has %s", ErrRefuted, human.Count(len(r.Deviations), "deviation"))
 }
 
-// complete fills in r's months and sessions from built. It keeps the deviations and notes already
-// recorded about the evidence files.
+// complete copies the result of [register.Build] into r. It keeps the deviations and notes that r
+// already has about the evidence files.
 func (r *Register) complete(built *register.Result) {
 	r.From, r.Until = built.From, built.Until
 	r.Omitted = built.Omitted
@@ -55,8 +55,9 @@ func (r *Register) complete(built *register.Result) {
 	r.Outside = publishEntries(built.Outside)
 }
 
-// row is the public form of a [register.Row]. Although row and entry are unexported, their fields
-// are reachable through Register and so are part of this package's API.
+// row describes one month of the register. It is the public form of a [register.Row]: although the
+// types row and entry are unexported, their exported fields are reachable through Register and so
+// are part of this package's API.
 type row struct {
 	Month      string         `json:"month"`
 	State      string         `json:"state"`
@@ -95,7 +96,7 @@ func (r *row) isIncomplete() bool {
 	})
 }
 
-// entry is the public form of a [register.Entry].
+// entry describes one session in the register. It is the public form of a [register.Entry].
 type entry struct {
 	evidence.Replay
 	Log         string    `json:"log,omitempty"`

@@ -12,8 +12,8 @@ import (
 )
 
 // addDeviations compares the audited sessions with the invitation and with the other sessions of
-// the same months, and records any deviations. The other sessions are not replayed, because the
-// recorded votes and events show which of them count as runs.
+// the same months, and records any deviations. The other sessions need no replay, because the
+// members' votes and the month's events on the log show which of them count towards max_runs.
 func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
@@ -32,8 +32,9 @@ func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 	return err
 }
 
-// otherLogs opens the readable logs named in history, which holds a month's terms from each
-// edition. It skips the audited log and logs whose heads have been saved, and returns nil when
+// otherLogs opens the other logs that may hold sessions of a month. history holds that month's
+// terms from each edition of the invitation, each naming a log. otherLogs skips the audited log,
+// logs that the party may not read, and logs already archived by [SaveHeads]. It returns nil when
 // auditing files.
 func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*source, error) {
 	own := a.sources.first()
@@ -47,8 +48,8 @@ func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*sourc
 	return openLogs(ctx, a.client.Config, own, logs)
 }
 
-// annotate records in the propagation s its deviations from the invitation, and lists any other
-// runs of its month.
+// annotate compares s, which must be a propagation, with the invitation and with the other sessions
+// of its month. It sets s.Deviations and s.OtherRuns.
 func (s *Session) annotate(ctx context.Context, v *register.Survey) error {
 	c, err := v.Compare(ctx, s.summary(), config.Month(s.manifest))
 	if err != nil {

@@ -113,7 +113,8 @@ func periodText(from, until string) string {
 	return from + " to " + until
 }
 
-// agreedTerms returns one line for each range of consecutive months with the same main terms.
+// agreedTerms summarizes the agreed terms using [register.MainTerms]. Consecutive months with the
+// same summary share one line.
 func (r *Register) agreedTerms() (lines texts) {
 	from := ""
 	for i, m := range r.Months {
@@ -167,7 +168,8 @@ func (r *row) runs() string {
 	return fmt.Sprintf("%s of %d", count, r.MaxRuns)
 }
 
-// terms returns the table's "terms" cell: the least compliant status among the month's sessions.
+// terms returns the table cell that shows whether the month's sessions followed the agreed terms.
+// If the sessions differ, it shows the worst status.
 func (r *row) terms() string {
 	worstFirst := []string{register.TermsOther, register.TermsUnsigned, register.TermsEarlier, register.TermsAgreed}
 	for _, terms := range worstFirst {
@@ -217,8 +219,9 @@ func countText(count int, atMost bool) string {
 	return strconv.Itoa(count)
 }
 
-// readiness lists which members did and did not report ready for an open or missed month without
-// runs.
+// readiness lists which members did and did not report that they were ready to run the month. It
+// returns nil unless the month is open or missed and has no runs. It also returns nil if the row is
+// based only on exported files.
 func (r *row) readiness() (list texts) {
 	if (r.State != register.StateOpen && r.State != register.StateMissed) || r.Runs > 0 ||
 		r.Basis == register.BasisExports {

@@ -33,7 +33,8 @@ func (r *Report) answers() []Answer {
 		{"Did everybody take part to the end, and who was waited for?", fromLog,
 			append(r.each((*Session).absence), r.each((*Session).attendance)...)},
 		{"What was excluded?", withBank, bank.exclusions()},
-		{"How many scores were released to whom, and who could have decrypted?", fromLog, r.each((*Session).disclosure)},
+		{"How many scores were released to whom, and who could have decrypted?", fromLog,
+			r.each((*Session).disclosure)},
 		{"What can this audit not show?", "", r.limits(bank)},
 	}
 }
@@ -81,7 +82,8 @@ func (s *Session) overview() []string {
 	return list
 }
 
-// integrity describes whether the session's log is complete and unchanged, including any findings.
+// integrity describes whether the session's log is complete and unchanged, and lists problems found
+// in individual records.
 func (s *Session) integrity() []string {
 	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, "+
 		"hash and transcript hash on which the result depends was verified.",
@@ -102,7 +104,7 @@ func (s *Session) integrity() []string {
 	return list
 }
 
-// findings formats the first ten findings, followed by a count of the rest.
+// findings formats the first ten entries of s.Findings, followed by a count of the rest.
 func (s *Session) findings() []string {
 	const limit = 10
 	var list texts
@@ -222,8 +224,8 @@ func (s *Session) disclosure() []string {
 	return append(texts{s.Session + ": " + text + " " + who}, s.announced()...)
 }
 
-// describeOpenShare states how many scores open_share allows each member, and how far the log
-// proves compliance.
+// describeOpenShare states how many scores the open_share parameter allows each member to receive,
+// and to what extent the log proves that this limit was respected.
 func (s *Session) describeOpenShare() string {
 	var allowed texts
 	for _, name := range s.members {
@@ -312,7 +314,8 @@ func (s *Session) exclusions() []string {
 	return append(list, "Limits that the members had agreed on: "+s.agreedLimits()+".")
 }
 
-// agreedLimits describes the agreed limits on a bank's total accounts and single-source accounts.
+// agreedLimits describes two limits that the members agreed on: how many accounts a bank may have,
+// and how many of them may have exactly one payer at another bank.
 func (s *Session) agreedLimits() string {
 	accounts, single := "no limit on", "no limit on"
 	if s.manifest.MaxAccounts > 0 {
@@ -326,8 +329,8 @@ func (s *Session) agreedLimits() string {
 	return accounts + " accounts of a bank, " + single + " accounts with a single foreign source"
 }
 
-// privateDuties lists the steps that each bank must take to limit disclosure, which encryption
-// hides from an auditor.
+// privateDuties lists the steps that each bank must take to limit disclosure. An auditor cannot
+// check these steps from the log, because their results are encrypted.
 func (s *Session) privateDuties() (list []string) {
 	if s.manifest.MinAmount > 0 {
 		list = append(list, "excluded its small edges")
@@ -344,8 +347,8 @@ func (s *Session) privateDuties() (list []string) {
 	return list
 }
 
-// limits lists the questions that the audit cannot answer. bank is the session replayed as a
-// member, or nil.
+// limits lists the questions that the audit cannot answer. bank is the session in which a member's
+// computation was replayed, or nil.
 func (r *Report) limits(bank *Session) []string {
 	list := texts{"Whether a bank's data were true.",
 		"Times, and the order within a round, come from the servers. They are not signed, " +

@@ -41,7 +41,7 @@ type diagramRow struct {
 	Size    string
 	Height  float64
 	Arrows  []arrowGroup
-	Bars    string // SVG path: how long all others waited for each member
+	Bars    string // SVG path of the bars that show how long each member kept all others waiting
 	Waited  string // caption for the longest wait; empty if under a second
 }
 
@@ -108,8 +108,8 @@ func (d diagram) x(lane string) float64 {
 	return diagramWidth * (float64(slices.Index(d.Lanes, lane)) + 0.5) / float64(len(d.Lanes))
 }
 
-// drawWaits draws a bar for each member that kept the others waiting for at least a second. A
-// full-length bar represents longest seconds.
+// drawWaits draws a bar for each member that kept the others waiting for at least a second. The
+// parameter longest is the wait, in seconds, that a full-length bar represents.
 func (d diagram) drawWaits(row *diagramRow, waits map[string]float64, longest float64) {
 	var maxWait, maxLength float64 // longest wait in this row and the length of its bar
 	for _, member := range d.Lanes {
@@ -143,8 +143,9 @@ func (d diagram) drawMessages(row *diagramRow, public bool) {
 	}
 }
 
-// arrowWidth returns a stroke width that shrinks by one unit for each factor of ten by which bytes
-// is below d.largest.
+// arrowWidth returns the stroke width of an arrow that represents the given number of bytes. The
+// scale is logarithmic: d.largest gets the widest stroke, and each factor of ten below it is one
+// unit thinner, down to a minimum.
 func (d diagram) arrowWidth(bytes int64) float64 {
 	const widest, thinnest = 4, 0.5
 	return max(thinnest, widest-math.Floor(math.Log10(float64(d.largest)/float64(bytes))))

@@ -8,8 +8,10 @@ import (
 	"riskprop/party/session"
 )
 
-// outcomeWording maps the wording of [Session.Outcome], which is also stored in saved heads, to the
-// terms used on terminals and pages. The patterns are anchored so that they never alter a quoted reason.
+// outcomeWording lists the substitutions that turn a [Session.Outcome] into the wording for
+// terminals and HTML pages. The original wording is also stored in the files that [SaveHeads]
+// writes. The patterns are anchored so that they do not alter a member's quoted reason for
+// aborting.
 var outcomeWording = []struct {
 	stored *regexp.Regexp
 	shown  string
@@ -31,8 +33,9 @@ func displayOutcome(outcome string) string {
 	return outcome
 }
 
-// failures returns the sessions whose verified records show that they failed or were aborted. It returns
-// nil if any session failed verification, which takes precedence.
+// failures returns the sessions whose verified records show that they failed or were aborted. It
+// returns nil if any session failed verification for a reason other than being unfinished, because
+// the verdict reports that problem instead.
 func (r *Report) failures() (failed []*Session) {
 	if r.broken() {
 		return nil
@@ -80,5 +83,6 @@ func (r *Report) displayVerdict() []string {
 	return append(lines, strings.TrimSuffix(verdict, ".")+".")
 }
 
-// verifiedPrefix starts a successful verdict on terminals, in place of holdsPrefix.
+// verifiedPrefix starts the verdict of a successful audit on a terminal. JSON output uses
+// holdsPrefix instead.
 const verifiedPrefix = "Verified: "
