@@ -11,7 +11,7 @@ import (
 )
 
 // isStrict reports whether t is being read as strict CSV, which accepts only plainly formatted
-// values. Any other value causes the file to be reread leniently.
+// values. If strict reading fails, the file is reread with a lenient [tabular.Reader].
 func (t *Table) isStrict() bool { return t.reader == nil }
 
 // score parses the value of a column as a score.
@@ -31,8 +31,9 @@ func (t *Table) score(column int) (float64, error) {
 	return x, nil
 }
 
-// money parses column as a positive amount in currency, which is empty if unknown. If aside is set,
-// it uses [tabular.Reader.NumberAside].
+// money parses the value in column as a positive amount. currency is the row's currency, or "" if
+// unknown. If aside is true, the value does not affect the number format inferred for the column;
+// see [tabular.Reader.NumberAside].
 func (t *Table) money(column int, currency string, aside bool) (money fixed.Amount, err error) {
 	text := t.Text(column)
 	if !t.isStrict() && text != "" && len(text) <= MaxID {
@@ -107,7 +108,8 @@ func periodOf(t *Table) (uint16, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || n > MaxPeriod || strconv.Itoa(n) != text {
-		return 0, t.invalidValue(period, "the period must be a whole number from 0 to %d, without leading zeros", MaxPeriod)
+		return 0, t.invalidValue(period, "the period must be a whole number from 0 to %d, without leading zeros",
+			MaxPeriod)
 	}
 	return uint16(n), nil
 }

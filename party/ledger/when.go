@@ -43,7 +43,8 @@ func parseDate(text string) Date {
 	return Date(n)
 }
 
-// day returns the day of the current row, or NaN and an error.
+// day parses the current row's day column, a number of days since an arbitrary start. On error it
+// returns NaN.
 func (t *Table) day() (float64, error) {
 	x, err := t.float(day)
 	if errors.Is(err, tabular.ErrAmbiguous) {
@@ -56,7 +57,7 @@ func (t *Table) day() (float64, error) {
 	return x, nil
 }
 
-// count returns the number of payments in the current row, or 1 and an error.
+// count returns the number of payments that the current row represents. On error it returns 1.
 func (t *Table) count() (uint32, error) {
 	x, err := t.float(count)
 	if err != nil || x < 1 || x > maxCount || x != math.Trunc(x) {

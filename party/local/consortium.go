@@ -31,7 +31,7 @@ type Consortium struct {
 	publics  []config.Public // members' public identities
 	members  []*member       // all members, in roster order
 	sessions []party.Session // successfully completed sessions
-	server   *logServer      // nil in tests
+	server   *logServer      // set by Start; nil in tests that supply their own log
 	hooks    client.Hooks
 }
 
@@ -97,9 +97,9 @@ func (c *Consortium) GenerateKey(ctx context.Context, manifest *schema.KeygenMan
 	})
 }
 
-// Propagate sets manifest.Roster and manifest.Key and runs a propagation using keys from
-// GenerateKey. A version 3 session generates its own key and ignores keys. ledgers must be sorted
-// by bank, as the results are.
+// Propagate sets manifest.Roster and manifest.Key and runs a propagation session. The keys argument
+// is the result of GenerateKey. It is ignored for a version 3 manifest, whose session generates its
+// own key. The ledgers must be sorted by bank, and the results are in the same order.
 func (c *Consortium) Propagate(
 	ctx context.Context, manifest *schema.PropagateManifest, keys []*keygen.Done, ledgers []*ledger.Ledger,
 ) ([]*propagate.Done, error) {

@@ -8,8 +8,8 @@ import (
 	"riskprop/party/internal/evidence"
 )
 
-// auditorName names the auditor that exports a demo's evidence. This auditor cannot decrypt sealed
-// messages.
+// auditorName is the name under which WriteEvidence reads the log. This auditor cannot decrypt the
+// members' private messages.
 const auditorName = "demo-auditor"
 
 // WriteEvidence writes the successfully completed sessions to a new file at path, as an auditor

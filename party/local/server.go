@@ -39,8 +39,8 @@ func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*l
 	s := &logServer{dir: dir}
 	s.logger = logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
 		if s.stopping.Load() {
-			// Closing a stream while it copies heads logs a warning, which is harmless because the
-			// store is about to be removed.
+			// The server logs a warning if it shuts down while copying heads between streams. This
+			// is harmless, because the store is about to be removed.
 			e.Discard()
 		}
 	}))
@@ -64,7 +64,7 @@ func (s *logServer) createLog(ctx context.Context, banks []string) error {
 		jet.LogConfig{Name: config.DefaultLog, Members: banks, Auditors: []string{auditorName}})
 }
 
-// Open connects a bank to the log.
+// Open connects the named bank, or the auditor, to the log.
 func (s *logServer) Open(ctx context.Context, bank string) (bus.Log, error) {
 	connection, err := jet.ConnectInProcess(s.server, bank, s.asyncError(bank))
 	if err != nil {

@@ -19,11 +19,11 @@ const (
 	allEscapes
 )
 
-// escapes holds a scanner's dialect detection state. Each row eliminates the dialects that parse it
-// worse than another does.
+// escapes holds the state with which a scanner detects how a file uses backslashes. A row with a
+// possible escape is parsed in each candidate dialect, and only the best-fitting dialects are kept.
 type escapes struct {
 	dialect    dialect   // current dialect, normally possible[0]
-	possible   []dialect // remaining candidates; the slice is shared with forks
+	possible   []dialect // remaining candidates; shared with each Fork, so never modified in place
 	rowWidth   int       // expected number of fields per row
 	escapeLine int       // first line that ruled out the literal dialect, or 0
 	byRow      bool      // detect the dialect separately for each row; see Options.Reopen
@@ -100,8 +100,9 @@ func (s *scanner) masked(at int) (string, bool) {
 	return line, ok
 }
 
-// narrow keeps the dialects that best fit the record starting at s.peek(at). If it remains unclear
-// whether backslashes are literal and Options.Reopen is set, it searches later rows.
+// narrow reduces s.possible to the dialects that best fit the record starting at s.peek(at). If
+// backslashes could still be either text or escapes, and Options.Reopen is set, narrow scans the
+// whole input for a row that decides.
 func (s *scanner) narrow(at int) {
 	defer func(n *notes) { s.notes = n }(s.notes)
 	s.notes = new(notes)
@@ -121,9 +122,10 @@ func (s *scanner) narrow(at int) {
 
 func (s *scanner) undecided() bool { return s.dialect == literal && len(s.possible) > 1 }
 
-// fit scores the record starting at s.peek(at) in the current dialect. A malformed record scores 0.
-// Others normally score 2 per line, minus 1 for stray quotes. A trailing blank, comment or footer
-// line earns nothing.
+// fit scores how well the current dialect parses the record starting at s.peek(at); higher is
+// better. A record that is malformed or has the wrong number of fields scores 0. Others normally
+// score 2 per line, minus 1 if there are stray quotes. The last line of a multi-line record is not
+// counted if it is blank, a comment or a footer.
 func (s *scanner) fit(at int) int {
 	r, n := s.parse(at)
 	first, _ := s.peek(at)

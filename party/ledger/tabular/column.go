@@ -19,13 +19,14 @@ type numberFormat struct {
 	currency string
 }
 
-// Number parses a cell of the current row; see [ParseNumber]. Typed cells ignore Options.Decimal.
-// Errors include neither the cell's position nor its text.
+// Number parses a cell of the current row; see [ParseNumber]. Options.Decimal applies only to cells
+// of kind [Text]. Errors include neither the cell's position nor its text.
 //
-// Without Options.Decimal, all numbers in a column must use the same decimal mark. For an ambiguous
-// number such as 9.000 or 1,234, the mark is inferred from earlier rows or the next 10,000. If that
-// fails, Number returns [ErrAmbiguous], with one exception for riskprop's own output: in
-// comma-delimited text, a point before three digits that do not end in 0 is a decimal point.
+// If Options.Decimal is 0, all numbers in a column must use the same decimal mark. For an ambiguous
+// number such as 9.000 or 1,234, the mark is inferred from earlier rows or from up to 10,000 later
+// rows. If that fails, Number returns [ErrAmbiguous]. One exception keeps riskprop's own output
+// readable: in comma-delimited text, a number such as 12.345 is taken to have a decimal point
+// unless it ends in 0.
 func (r *Reader) Number(field int) (Number, error) {
 	text, c := r.Row[field], &r.columns[field]
 	if r.Kind(field) != Text {

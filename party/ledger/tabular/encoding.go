@@ -72,8 +72,8 @@ func decode(text io.Reader, name string) (io.Reader, error) {
 	return e.NewDecoder().Reader(buffered), nil
 }
 
-// isWestern reports whether text decoded as Windows-1252 is plausible. Other scripts come out as
-// long runs of accented letters.
+// isWestern reports whether text, which was decoded as Windows-1252, looks like a Western European
+// language. Non-Latin scripts decoded that way come out as long runs of accented letters.
 func isWestern(text string) bool {
 	run := 0
 	for _, c := range text {

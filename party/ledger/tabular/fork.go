@@ -16,8 +16,8 @@ func (r *Reader) Unread() (*Lines, int) {
 	return &r.text.Lines, r.text.consumed + 1
 }
 
-// Skip discards the given number of lines, totalling size bytes, from the start of [Reader.Unread].
-// A fork must have accepted these lines.
+// Skip advances r past lines that a [Fork] has already parsed and accepted. The arguments are the
+// number of lines and their total size in bytes, counted from the start of [Reader.Unread].
 func (r *Reader) Skip(lines, size int) {
 	r.text.Discard(size)
 	r.text.consumed += lines
@@ -25,8 +25,9 @@ func (r *Reader) Skip(lines, size int) {
 	r.text.wasted = max(0, r.text.wasted-8*(size-lines))
 }
 
-// Fork is a copy of a Reader that parses individual lines. Any line it accepts is parsed as the
-// parent Reader would parse it, now or later. Forks may run concurrently while the parent is idle.
+// Fork is a copy of a Reader that parses individual lines. If [Fork.Parse] and [Fork.Neutral] both
+// return true for a line, the parent Reader would parse that line the same way. Forks may run
+// concurrently while the parent is idle.
 type Fork struct {
 	Reader
 	parent *Reader
@@ -69,9 +70,9 @@ func (f *Fork) Parse(line string) bool {
 		f.accept(record) == nil && f.notes == nil
 }
 
-// Neutral reports whether parsing the current row, including any calls to Number, would have left
-// the parent's inferred encoding and number formats unchanged. If not, the parent must read the
-// line itself.
+// Neutral reports whether f parsed the current row, including any calls to Number, without
+// inferring anything new about the file's encoding or number formats. If it returns false, the
+// parent Reader must read the line itself.
 func (f *Fork) Neutral() bool {
 	return f.text.sawUTF8 == f.parent.text.sawUTF8 && !f.formatChanged
 }

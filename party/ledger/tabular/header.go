@@ -9,8 +9,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Fold reduces a name to its lower-case letters and digits, without accents or full-width forms:
-// "Risk Score", "risk_score" and "RiskScore" fold alike.
+// Fold normalizes name for comparison. It converts to lower case, replaces full-width forms, and
+// removes accents, spaces and punctuation: "Risk Score" and "risk_score" both become "riskscore".
 func Fold(name string) string {
 	if !isASCII(name) {
 		return strings.Join(words(name), "")
@@ -130,8 +130,8 @@ func findHeader(sample []Record, o Options) int {
 	return slices.IndexFunc(sample, func(r Record) bool { return r.err == nil && o.IsHeader(r.Cells) })
 }
 
-// dataAbove returns the line number of a data row above the header, or 0. Sorting a file can move
-// rows there.
+// dataAbove returns the line number of the first row above sample[header] that looks like data, or
+// 0. This happens when a file is sorted together with its header.
 func dataAbove(sample []Record, header int) int {
 	below := sample[header+1:]
 	for _, above := range sample[:header] {

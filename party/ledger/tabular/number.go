@@ -15,7 +15,8 @@ import (
 
 const digits = "0123456789"
 
-// maxNumber limits both the length of a number and its exponent. It is enough for any float64.
+// maxNumber limits both the length of a number's text and the magnitude of its exponent. It is
+// enough for any float64.
 const maxNumber = 400
 
 // Number parsing errors. They do not include the input text.
@@ -52,8 +53,8 @@ func (n Number) String() string {
 // IsZero reports whether the number is 0.
 func (n Number) IsZero() bool { return n.Whole == "0" && n.Fraction == "" }
 
-// In reports whether n was written either without a currency or with the currency identified by
-// code, an ISO code or symbol.
+// In reports whether n may be an amount in the currency given by code, an ISO code or a symbol. A
+// number written without a currency matches any code.
 func (n Number) In(code string) bool {
 	if n.Currency == "" || strings.EqualFold(n.Currency, code) {
 		return true
@@ -223,8 +224,8 @@ func (n *Number) cutAffixes(text string) (string, error) {
 	return body, nil
 }
 
-// isCurrency reports whether a word is a currency sign or code. Words that scale an amount, such as
-// k€, Mio or ¢, are not.
+// isCurrency reports whether word is a currency symbol or code. It returns false for words that
+// scale an amount, such as k€, Mio or ¢.
 func isCurrency(word string) bool {
 	switch word {
 	case "US$", "CA$", "A$", "NZ$", "HK$", "R$", "Fr", "kr", "zł", "Kč", "Ft", "lei":
@@ -237,7 +238,8 @@ func isCurrency(word string) bool {
 	return err == nil
 }
 
-// setDigits parses digits with thousands separators and a decimal mark.
+// setDigits sets n.Whole, n.Fraction and n.Mark from text, which holds digits with optional
+// thousands separators and a decimal mark.
 func (n *Number) setDigits(text string, mark rune, scientific bool) error {
 	last := max(strings.LastIndexByte(text, '.'), strings.LastIndexByte(text, ','))
 	n.Whole = text

@@ -52,9 +52,10 @@ type Options struct {
 	// Decimal is the decimal mark, '.' or ','. If 0, [Reader.Number] infers it.
 	Decimal rune
 
-	// IsHeader identifies the header among the first 100 rows; see [HasColumns]. If it is nil or
-	// accepts none, the first row about as wide as the table is used, so that the caller can report
-	// missing columns. That row may be data; see [LooksLikeData].
+	// IsHeader reports whether a row is the header; see [HasColumns]. It is tried on the first 100
+	// rows. If it is nil or accepts none, the first row about as wide as the table becomes the
+	// header, so that the caller can report missing columns. That row may really be data; see
+	// [LooksLikeData].
 	IsHeader func(row []string) bool
 	// NoHeader says that the table has no header. Its columns are named "column 1" and so on.
 	NoHeader bool
@@ -64,18 +65,18 @@ type Options struct {
 	// MixedCurrencies allows different currency signs in one column. The caller must then check
 	// each amount with [Number.In].
 	MixedCurrencies bool
-	// Canonical indicates that the format prescribes a decimal point in comma-delimited text. It
-	// suppresses the warning about ambiguous numbers such as 12.345.
+	// Canonical indicates that the file's format requires a decimal point in comma-delimited text.
+	// It suppresses the warning that a number such as 12.345 was assumed to have a decimal point.
 	Canonical bool
 
 	// Reopen, if set, returns a second reader of the same input, used to decide for the whole file
-	// whether backslashes are escapes. If nil, they are escapes only in rows that would otherwise
-	// be malformed.
+	// whether backslashes are escapes. If Reopen is nil, backslashes are treated as escapes only in
+	// rows that parse better that way.
 	Reopen func() (io.Reader, error)
 }
 
-// Kind is the type of a cell. Typed cells hold text in a canonical form, so the user's decimal mark
-// and date layout settings do not apply to them.
+// Kind is the type of a cell. Cells of any kind other than Text have a fixed format, so the user's
+// decimal mark and date layout settings do not apply to them.
 type Kind uint8
 
 // The kinds of cells. Booleans are the Text "true" or "false", and nulls are empty Text.
@@ -100,8 +101,8 @@ type Record struct {
 	err       error // why the row is malformed
 }
 
-// Fault describes why a cell has no usable value. It causes an error only if the field is in use;
-// see [Reader.Use].
+// Fault describes why a cell has no usable value. It causes an error only if the caller uses that
+// field; see [Reader.Use].
 type Fault struct {
 	Field int
 	Err   error
@@ -125,8 +126,8 @@ func (r Record) size() int {
 	return n
 }
 
-// Reader reads the data rows of a table. It skips empty rows, and also titles, comments, totals and
-// repeated headers, which it lists in [Reader.Notes].
+// Reader reads the data rows of a table. It skips empty rows silently. It also skips titles,
+// comments, totals and repeated headers, and reports these in [Reader.Notes].
 type Reader struct {
 	Name       string // file name used in messages
 	Header     []string
@@ -212,8 +213,8 @@ func FromRecords(name string, next func() (Record, error), o Options) (*Reader, 
 	return r, nil
 }
 
-// Use declares which fields the caller reads; negative indexes are ignored. Stray quotes and
-// unknown encodings are tolerated in other fields. By default, all fields are used.
+// Use declares which fields the caller reads; negative indexes are ignored. In other fields, a
+// stray quote, an unknown encoding or a [Fault] is tolerated. By default, all fields are used.
 func (r *Reader) Use(fields ...int) {
 	for i := range r.unused {
 		r.unused[i] = !slices.Contains(fields, i)
@@ -223,8 +224,9 @@ func (r *Reader) Use(fields ...int) {
 // Uses reports whether field is in use; see [Reader.Use].
 func (r *Reader) Uses(field int) bool { return field < len(r.unused) && !r.unused[field] }
 
-// Keys declares the fields that hold account ids; negative indexes are ignored. A full-width row
-// with an id is never skipped as a total. By default, the first field is the key.
+// Keys declares which fields hold account ids; the default is the first field. Negative indexes are
+// ignored. A complete row is never skipped as a totals row if one of these fields holds text other
+// than a caption such as "Total".
 func (r *Reader) Keys(fields ...int) {
 	r.keys = slices.DeleteFunc(slices.Clone(fields), func(field int) bool { return field < 0 })
 }

@@ -25,9 +25,9 @@ type scanner struct {
 	width     int // number of header fields; 0 until the header is read
 	cells     []string
 	sawUTF8   bool // some non-ASCII text was valid UTF-8
-	wasted    int  // bytes scanned in failed searches for closing quotes, minus a per-row allowance
+	wasted    int  // bytes scanned in failed searches for a record's end; decays with each row read
 	breaks    int  // number of line breaks seen inside records
-	lastRow   int  // spreadsheet row number of the latest record
+	lastRow   int  // row number that a spreadsheet would show for the latest record
 	notes     *notes
 }
 
@@ -67,7 +67,7 @@ func (s *scanner) detect(o Options) rune {
 		if at := findHeader(sample, o); at >= 0 && len(sample[at].Cells) > 1 {
 			score += maxTitles * MaxColumns
 		}
-		// The comma loses ties because it also occurs in numbers.
+		// On a tie, prefer another delimiter to the comma, which also occurs inside numbers.
 		if score > most || (score == most && score > 0 && best == ',') {
 			best, most = c, score
 		}
@@ -126,13 +126,15 @@ func (s *scanner) next() (Record, error) {
 			s.lastRow = s.consumed - s.breaks
 			return record, nil
 		}
-		size += 4*n + 2*len(line) // count these empty rows extra, since they needed a full parse
+		// Empty rows that needed a full parse take longer to skip, so they count more towards
+		// maxBlank.
+		size += 4*n + 2*len(line)
 	}
 	return Record{Line: s.consumed}, errBlank
 }
 
-// record parses and cleans the record starting at s.peek(at). It also returns the number of lines
-// spanned.
+// record parses the record starting at s.peek(at), and decodes and trims its cells. It also returns
+// the number of lines that the record spans.
 func (s *scanner) record(at int) (Record, int) {
 	r, n := s.parse(at)
 	if r.sawEscape && len(s.possible) > 1 {
@@ -189,9 +191,9 @@ func (s *scanner) clean(r *Record, ascii bool) {
 	}
 }
 
-// repair reparses a line with an escaped line break or unbalanced quotes. A field may span several
-// lines, contain undoubled quotes or have a stray quote. It returns the number of lines in the
-// record.
+// repair reparses r, whose first line s.peek(at) has stray quotes or ends in an escaped line break.
+// It first tries to read a multi-line record, and then a single line with undoubled quotes inside
+// quoted fields. It returns the number of lines in the record.
 func (s *scanner) repair(r *Record, at int) int {
 	if lines := s.continuedLines(at); len(lines) > 1 {
 		text := strings.Join(lines, "\n")
@@ -221,8 +223,8 @@ func (s *scanner) repair(r *Record, at int) int {
 	return 1
 }
 
-// continuedLines returns the lines of a record with quoted or escaped line breaks, or nil if the
-// record does not end properly within MaxRow bytes.
+// continuedLines returns the lines of the record starting at s.peek(at), following quoted and
+// escaped line breaks. It returns nil if the record is malformed, unterminated or too long.
 func (s *scanner) continuedLines(at int) (lines []string) {
 	const maxEscapedBreaks = 1000
 	open, size := false, 0
@@ -353,8 +355,8 @@ func skipSpace(text, delimiter string) string {
 }
 
 // spansRows checks whether a multi-line record is really separate rows between two stray quotes.
-// wide reports whether two lines have at least width fields. alike reports whether they also have
-// digits in mostly the same fields, which is unlikely in prose.
+// The result wide is true if at least two lines have width or more fields. The result alike is true
+// if two such lines also have digits in mostly the same fields, which is unlikely in prose.
 func spansRows(lines []string, delimiter string, width int) (wide, alike bool) {
 	var first []string
 	for _, line := range lines {

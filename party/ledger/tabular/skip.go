@@ -86,7 +86,7 @@ func (r *Reader) FillsWorksheet() bool {
 }
 
 // footer matches comments and summaries that reports and database clients print around a table.
-// Unrecognized short lines are errors, since they may be damaged rows.
+// Unrecognized lines with too few fields are reported as errors, since they may be damaged rows.
 var footer = regexp.MustCompile("(?i)^(# |// |-- |```" + `|\(?\d+ (rows?|records?|zeilen|datensätze|rijen|lignes)\b|` +
 	`[*= -]*(end of|ende de[rs]|einde|fin d[eu]|generated|exported|created|printed|erstellt|page|seite|source|notes?|` +
 	`number of|anzahl|rows|records|count)[ :])`)
@@ -108,7 +108,8 @@ func (r *Reader) skipReason(cells []string) string {
 	first, short := cells[0], r.text != nil && len(cells) < r.namedWidth
 	onlyFirst := r.namedWidth > 1 && isEmpty(cells[1:])
 	switch {
-	case len(cells) >= r.namedWidth && slices.EqualFunc(cells[:r.namedWidth], r.Header[:r.namedWidth], strings.EqualFold):
+	case len(cells) >= r.namedWidth &&
+		slices.EqualFunc(cells[:r.namedWidth], r.Header[:r.namedWidth], strings.EqualFold):
 		return noteHeader
 	case onlyFirst && ((short && first[0] == '#') || footer.MatchString(first)),
 		short && clientOutput.MatchString(strings.Join(cells[:lastFilled(cells)+1], ",")),
@@ -121,8 +122,9 @@ func (r *Reader) skipReason(cells []string) string {
 	return ""
 }
 
-// isTotal reports whether cells is a totals row. Such a row has no account id, and either has a
-// caption such as "Total" or, in a table of payments, holds only amounts.
+// isTotal reports whether cells is a totals row: one with no account id and a caption such as
+// "Total". In a table with several id columns, a complete row that holds only amounts needs no
+// caption.
 func (r *Reader) isTotal(cells []string, short bool) bool {
 	inKey := false
 	for _, key := range r.keys {

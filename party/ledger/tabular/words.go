@@ -32,7 +32,7 @@ type Label uint8
 
 // Results of [ClassifyLabel].
 const (
-	Unknown   Label = iota // unrecognized text, perhaps a laundering typology; never use it without telling the user
+	Unknown   Label = iota // unrecognized, perhaps a type of laundering; tell the user before acting on it
 	Negative               // empty, 0, no, FALSCH, cleared, false positive, a placeholder, ...
 	Positive               // 1, yes, WAHR, launderer, mule, a laundering role from riskprop gen, ...
 	Undecided              // pending, under review, ...: not known to be a launderer
@@ -49,8 +49,8 @@ var (
 		launderer laundering money-laundering money-launderer mule money-mule fraud illicit suspicious sar str
 		reported sar-filed str-filed`)
 	undecided = phrases(`open new closed review tbd todo maybe offen geschlossen gesloten`)
-	// A negation makes a label Negative if it stands alone or precedes a word from the suspicion
-	// list.
+	// negations lists words that make a label Negative if they stand alone or precede a word from
+	// the suspicion list, as in "no fraud".
 	negations = phrases(`no not non never nothing kein keine nicht geen niet pas aucun sans sin nao
 		false falsch faux falso falsk vals`)
 	suspicion = phrases(`launderer laundering ml aml mule fraud fraudulent suspicious suspicion suspect suspected
@@ -58,17 +58,17 @@ var (
 		found relevant guilty flagged alert alarm positive positives positiv positif positivo positief verdacht
 		verdachtig geldwasche geldwascher treffer befund auffallig bestatigt witwassen witwasser fraude blanchiment
 		soupcon sospechoso sospetto suspeito blanqueo riciclaggio`)
-	// A clearing phrase anywhere in a label makes it Negative, unless the label contains a
-	// negation.
+	// clearing lists phrases that make a label Negative wherever they occur in it, unless the label
+	// also contains a negation or a phrase from the waiting list.
 	clearing = phrases(`cleared falsepositive legit legitimate licit innocent benign dismissed exonerated unfounded
 		unsuspicious whitelisted negative negativ negatief negatif negativo nfa fehlalarm unauffallig unverdachtig
 		entlastet unbedenklich onverdacht vrijgegeven legitim legitiem legitime legitimo descartado sans-suite`)
-	// A verdict phrase in a Negative label shows that the account was investigated.
+	// verdicts lists phrases that, in a Negative label, show that the account was investigated.
 	verdicts = phrases(`cleared falsepositive false-positive fp dismissed exonerated unfounded nfa no-further-action
 		no-action no-finding no-findings no-issue false-alarm false-alert not-suspicious fehlalarm entlastet
 		falsch-positiv vrijgegeven vals-positief faux-positif sans-suite descartado falso-positivo`)
-	// Entries in filings and dismissals must match the whole label once the words in closings are
-	// removed.
+	// filings lists labels meaning that a report was filed, and dismissals those meaning that none
+	// was needed. An entry must match the whole label, ignoring the words in closings.
 	filings = phrases(`reported sar str sar-filed str-filed sar-submitted str-submitted filed-sar filed-str
 		reported-to-fiu gemeldet verdachtsmeldung verdachtsmeldung-abgegeben gemeld gemeld-aan-fiu
 		declaration-de-soupcon`)

@@ -20,9 +20,9 @@ type Writer struct {
 	row     []string
 }
 
-// NewWriter returns a writer of comma-delimited text. The columns listed in numbers must hold
-// program-generated numbers and are not escaped. List any that can be negative, or the minus sign
-// would be escaped.
+// NewWriter returns a Writer of comma-delimited text. The numbers argument lists the indexes of
+// columns that are not escaped; these must hold only program-generated numbers. Include every
+// column that can be negative, because a leading minus sign is otherwise escaped.
 func NewWriter(to io.Writer, numbers ...int) *Writer {
 	out := bufio.NewWriter(to)
 	return &Writer{out: out, csv: csv.NewWriter(out), numbers: numbers}
@@ -123,9 +123,10 @@ func Escape(text string) string {
 
 var escapeSequence = regexp.MustCompile(`\\u\{[0-9A-F]{1,4}\}`)
 
-// Unescape undoes [Escape]. Other text is unchanged.
+// Unescape reverses [Escape]. Text that does not look escaped is returned unchanged.
 func Unescape(text string) string {
-	if len(text) < 2 || text[0] != '\'' || (strings.IndexByte(formulaStart, text[1]) < 0 && !escapeSequence.MatchString(text)) {
+	if len(text) < 2 || text[0] != '\'' ||
+		(strings.IndexByte(formulaStart, text[1]) < 0 && !escapeSequence.MatchString(text)) {
 		return text
 	}
 	return escapeSequence.ReplaceAllStringFunc(text[1:], func(code string) string {
