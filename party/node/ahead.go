@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// minReadAheadParts is the length of the shortest message worth reading ahead. For shorter
-	// ones, polling costs more than it saves.
+	// minReadAheadParts is the minimum number of parts that a message must have to be read ahead.
+	// For shorter messages, polling costs more than it saves.
 	minReadAheadParts = 16
 	// pollInterval is the delay between requests for a part that has not been written yet.
 	pollInterval = 250 * time.Millisecond
@@ -26,8 +26,8 @@ const (
 )
 
 // aheadReader downloads incoming parts while this party computes and uploads its own. The heads
-// that authenticate them may not exist yet, so the records are cached unopened. Each saves a later
-// Get, and is verified at that point like any other part.
+// that authenticate the parts may not exist yet, so they are cached without being verified or
+// decrypted. A cached part is verified when it is used, like any other part.
 type aheadReader struct {
 	node    *node
 	cancel  context.CancelFunc
@@ -37,7 +37,8 @@ type aheadReader struct {
 }
 
 // readAhead starts downloading the current round's long messages, up to their planned minimum size.
-// If they exceed the memory budget, it reads the same fraction of each.
+// If they exceed the memory budget, it reads the same fraction of each. It downloads nothing unless
+// the log is a [bus.Remote].
 func (n *node) readAhead() *aheadReader {
 	ctx, cancel := context.WithCancel(n.ctx)
 	a := &aheadReader{node: n, cancel: cancel, ended: make(chan struct{})}
@@ -78,8 +79,9 @@ func aheadBudget() float64 {
 	return max(0, float64(limit)-float64(live[0].Value.Uint64())) / 2
 }
 
-// poll downloads the parts in slots into read as they appear on the log. It stops silently on an
-// oversized part or a log error, leaving the regular fetch to report the problem.
+// poll downloads the parts in slots as they appear on the log, and stores them in the read map. It
+// stops silently on an oversized part or a log error, leaving the regular fetch to report the
+// problem.
 func (a *aheadReader) poll(ctx context.Context, slots []schema.Slot, read map[schema.Slot][]byte) {
 	for len(slots) > 0 {
 		select {

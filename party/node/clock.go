@@ -12,8 +12,8 @@ import (
 	"riskprop/schema"
 )
 
-// Bounds on the interval between reports that the party is still waiting. A report can be up to a
-// second later, because it is made on a tick.
+// Bounds on the interval between reports that the party is still waiting. A report may be up to a
+// second late, because the time is only checked on each tick of Config.Ticks.
 const (
 	minReportInterval = 9 * time.Second
 	maxReportInterval = time.Hour
@@ -28,8 +28,9 @@ func Due(since, reported, now time.Time) bool {
 // clockInterval is how long to wait before querying the log's clock again.
 const clockInterval = 30 * time.Second
 
-// backlogTicks is the number of consecutive ticks without a backlog after which a download is
-// considered finished. A shorter gap may just be a lagging replica.
+// backlogTicks is the number of consecutive ticks for which prefetch must have nothing more to
+// download before the download is considered finished. A shorter pause may be due to a lagging
+// replica.
 const backlogTicks = 5
 
 // clock holds a node's state for timeouts and the deadline.
@@ -37,8 +38,8 @@ type clock struct {
 	caughtUp bool // whether the log has been read to its end
 	aborted  int  // 1 + the round in which this run wrote a deadline abort; 0 if none
 	voted    int  // round number in the slot of this run's last vote
-	// observingSince is the first tick after the deadline at which the session was continuing
-	// without this party.
+	// observingSince is when giveUp first found that this party had left the session and that the
+	// others were continuing without it. It is zero until then.
 	observingSince time.Time
 	lastQuery      time.Time // local time when the log's clock was last found to be before the deadline
 
@@ -50,7 +51,7 @@ type clock struct {
 type waiting struct {
 	since         time.Time // when the wait began
 	reported      time.Time // when the wait was last reported
-	graceStart    time.Time // when a majority's heads had arrived; reset when a late member makes progress
+	graceStart    time.Time // start of the grace period for late members; reset if one has made progress
 	graceEnd      time.Time // when the grace period or the deadline expired; zero until then
 	downloadTicks int       // ticks left until this party's download is considered finished
 
@@ -77,8 +78,8 @@ func (n *node) runTicks(cancel context.CancelCauseFunc) {
 	}
 }
 
-// tick handles the grace period, the deadline and progress reports. Unless an abort is pending, it
-// acts only once this party has read the whole log and sent its head.
+// tick handles the grace period, the deadline and progress reports, once this party has read the
+// whole log and sent its head. If n.pendingAbort is set, it only calls awaitAbort.
 func (n *node) tick(now time.Time) error {
 	if n.pendingAbort != nil {
 		return n.awaitAbort(now)
@@ -106,7 +107,8 @@ func (n *node) tick(now time.Time) error {
 			return err
 		}
 	}
-	// The round may have begun after the deadline, so allow it a grace period of its own.
+	// A round decided by votes gets a full grace period before this party gives up, since the round
+	// may have begun after the deadline.
 	inGrace := m.Majority() && now.Sub(w.since) < n.Grace
 	gaveUp := n.clock.aborted > 0 || !n.clock.observingSince.IsZero()
 	if !awaitingVotes && (gaveUp || (!inGrace && n.deadlinePassed(now))) {
@@ -121,8 +123,8 @@ func (n *node) tick(now time.Time) error {
 	return nil
 }
 
-// deadlinePassed reports whether the deadline has passed by both the local time now and the log's
-// clock. If the log's clock is unavailable, the local time decides.
+// deadlinePassed reports whether the deadline has passed according to both the local clock (now)
+// and the log's clock. If the log's clock is unavailable, the local clock decides.
 func (n *node) deadlinePassed(now time.Time) bool {
 	if n.Deadline.IsZero() || now.Before(n.Deadline) {
 		return false
@@ -193,8 +195,8 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 }
 
 // othersProgressed reports whether a member whose head is missing has written more parts since the
-// last call. Parts are unsigned, but the round's plan limits their number and hence the delay they
-// can cause.
+// last call. Such parts extend the grace period although they are unsigned. The delay is bounded,
+// because the round's plan limits the number of parts.
 func (n *node) othersProgressed() (working bool) {
 	w, awaited := &n.clock.waiting, n.Machine.Waiting()
 	if w.written == nil {
@@ -250,10 +252,12 @@ func (n *node) finishLocally(cause error) (held bool, err error) {
 	return true, n.syncRound()
 }
 
-// giveUp publishes an abort because the deadline has passed. Log order decides whether that ends
-// the session, since another member's head may be stored first. If the others continue without this
-// party, it can still obtain their result, so it keeps reading for one more grace period. A result
-// that arrives later is picked up after a restart.
+// giveUp publishes an abort because the deadline has passed. Whether that ends the session depends
+// on log order, since another member's head may be stored first.
+//
+// If the others continue without this party, the party can still obtain their result, so giveUp
+// waits one more grace period before returning an error. A later result is picked up after a
+// restart.
 func (n *node) giveUp(now time.Time) error {
 	m := n.Machine
 	late := fmt.Errorf("%w %s has passed in round %d (%s), waiting for %s", party.ErrDeadline,

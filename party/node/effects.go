@@ -37,9 +37,9 @@ func (n *node) perform() (err error) {
 		switch {
 		case err != nil:
 			return n.handleError(err)
-		case effect.Op == party.Append && n.ReadOnly: // replaying an old round: the part is already on the log
+		case effect.Op == party.Append && n.ReadOnly: // a read-only replay writes nothing
 		case isPartWrite:
-			if ahead == nil && n.Machine.MustSend() { // start at the first write, when the lookups are finished
+			if ahead == nil && n.Machine.MustSend() { // by the first write, any earlier parts have been restored
 				ahead = n.readAhead()
 			}
 			err = w.begin(effect)
@@ -49,9 +49,9 @@ func (n *node) perform() (err error) {
 			fetches = append(fetches, effect.Slot)
 			withheld[effect.Slot] = effect.Withheld
 		case effect.Op == party.Lookup && (n.sentRound < 0 || effect.FirstWins):
-			// Parts left by an interrupted run can exist only in the first round in which this run
-			// sends. Fresh random data cannot be recomputed, however, so it is looked up in every
-			// round.
+			// Look for parts written before a restart. They are only expected in the first round in
+			// which this run sends. FirstWins parts hold random data that cannot be recomputed, so
+			// they are looked up in every round.
 			err = n.lookup(effect.Slot)
 		case effect.Op == party.Finish:
 			err = errFinished
@@ -127,7 +127,7 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 	var ticks <-chan time.Time
 	end, untilDeadline := time.Now().Add(timeout), n.majority && n.Ticks != nil
 	if untilDeadline {
-		ticks = n.Ticks // read ticks here, since n.mu blocks the tick goroutine
+		ticks = n.Ticks // runTicks cannot handle ticks while the caller holds n.mu
 	}
 	pause := time.Tick(min(timeout, 200*time.Millisecond))
 	for {

@@ -101,7 +101,7 @@ func (n *node) reportHead(kind Kind, event schema.Event, record bus.Record) {
 		e.Kind, e.Awaited = Voted, event.Head.Absent
 	}
 	if e.Round > n.reportedRound && n.majority {
-		e.Round = n.reportedRound // votes and aborts use higher numbers than the round they belong to
+		e.Round = n.reportedRound // a vote or abort may have a higher round number in its slot
 	}
 	e.Name = n.Machine.NameOf(e.Round)
 	if e.Round == n.reportedRound {

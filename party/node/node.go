@@ -10,9 +10,9 @@
 // It needs no persistent state. After a restart it rereads the heads from the beginning, skips the
 // parts that the party no longer needs ([party.Machine.Skip]), and resumes at the end of the log.
 //
-// On a [bus.Remote] log, the node keeps a window of parts in flight, and applies parts while it
-// reads others. While the party computes and uploads a round, the node downloads the parts already
-// written for it, using up to half of the memory available under GOMEMLIMIT, or 1 GiB if there is
+// On a [bus.Remote] log, the node transfers several parts concurrently, and applies parts while it
+// reads others. While the party computes and uploads its messages, the node downloads incoming
+// parts in advance, using up to half of the memory available under GOMEMLIMIT, or 1 GiB if there is
 // no limit. Any other log is accessed one call at a time.
 //
 // Duplicates and records that no member signed are counted, logged and ignored. If one occupies the
@@ -33,12 +33,12 @@
 // has written more of a long message in the meantime. Aborts and votes are both heads, and their
 // order on the log decides the session's outcome.
 //
-// A party that votes also computes the state that its vote would lead to. If that is the final
-// result, the run ends with it even if the others fail to finish within a second grace period, or
-// end the session without a result.
+// A party that votes also computes the state that its vote would lead to. If that state is the
+// final result, the party keeps it even if the others fail to finish within a second grace period,
+// or end the session without a result.
 //
-// Some rounds withhold parts until all heads are on the log. The node waits for these parts until
-// the deadline too.
+// In some rounds, members withhold their parts until all heads are on the log. The node waits for
+// withheld parts until the deadline.
 //
 // A party whose clock is fast would give up too early, so it checks the log's clock before acting
 // on the deadline. This lets the log's operator delay the deadline, but the operator could do so
@@ -73,16 +73,18 @@ type Config struct {
 	Observe func(Event)    // if non-nil, called serially for each event; may use the machine
 
 	// Applied, if non-nil, is called after a head or part has been read, with any error from
-	// applying it. Calls are serialized as for Observe. The event is zero if the record is missing
-	// or schema.Open rejects it.
+	// applying it. Failed prefetches are not reported. Calls are never concurrent. The event is
+	// zero if the record is missing or schema.Open rejects it.
 	Applied func(bus.Record, schema.Event, error)
 
 	// ReadOnly makes Run replay the session without writing records or skipping rounds. Run returns
 	// ErrIncomplete if the log ends before the session does.
 	ReadOnly bool
 	// PartTimeout is how long Run waits for a part that a head lists but a lagging replica may not
-	// have yet. Zero means 30 seconds. If a majority has voted to complete the round with the part,
-	// a voter must have read it, so Run waits at least until the deadline, provided that Ticks is
+	// have yet. Zero means 30 seconds.
+	//
+	// If a majority has voted to include the part in the round, a voter must have read it, so it
+	// should become available. Run then waits at least until the deadline, provided that Ticks is
 	// set.
 	PartTimeout time.Duration
 
@@ -178,7 +180,7 @@ type node struct {
 	withheldMissing bool          // whether the last fetch found a withheld part missing
 	pendingAbort    error         // abort seen by lookForAborts before the log reader reached it
 	backoff         time.Duration // current polling delay in awaitWithheld
-	reportRequested time.Time     // when a report on withheld parts was requested; zero if none
+	reportRequested time.Time     // time of the tick for reportWithheld to act on; zero if none
 	round           roundStats
 	pages           map[string]partTotals // totals of each member's pages, until its head arrives
 	clock           clock
@@ -186,8 +188,10 @@ type node struct {
 
 	cache        map[schema.Slot]cachedPart // this round's parts from lookup, readAhead and othersProgressed
 	failures     map[schema.Slot]failedPart
-	warnedAbsent int  // 1 + the last round with a missing-part warning
-	backlog      bool // whether prefetch has more to download; eventually becomes false
+	warnedAbsent int // 1 + the last round with a missing-part warning
+	// backlog is set if prefetch hit its time limit while it was making progress or had parts left
+	// to try. Parts that keep failing therefore cannot keep it set forever.
+	backlog bool
 }
 
 // locked calls f with n.mu held. Once a call has failed, later calls return the same error without
@@ -280,8 +284,8 @@ func (n *node) apply(record bus.Record) error {
 const largeRound = 8 << 20
 
 // recordHead records that member's head has been applied. Once this party's own head is applied,
-// the previous round's data is garbage. For a large round it is collected immediately, or the heap
-// would grow by the same amount again while this round is received.
+// the previous round's data is no longer needed. If the round is large, recordHead forces a garbage
+// collection, so that incoming messages reuse that memory instead of growing the heap.
 func (n *node) recordHead(member int) {
 	n.clock.signed |= party.SetOf(member)
 	if n.Roster.Member(member).Name == n.Machine.Self() && n.round.bytes >= largeRound {

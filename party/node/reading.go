@@ -14,7 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// cachedPart is a part that this party has read ahead, or wrote to a remote log before a restart.
+// cachedPart is a part that was downloaded before it was needed, or one that this party wrote
+// before a restart and has found on a remote log.
 type cachedPart struct {
 	digest [sha256.Size]byte // record hash, to avoid a second upload; zero if read ahead
 	data   []byte            // record contents, to avoid a second download; may be nil
@@ -24,13 +25,13 @@ type cachedPart struct {
 // requires that the party had already passed the round before a restart.
 func (n *node) skip() bool {
 	return !n.ReadOnly && n.sentRound < 0 && n.Machine.Skip(func(slot schema.Slot) []byte {
-		head, _ := n.Log.Get(n.ctx, slot.Subject()) // on error, the parts are fetched, which reports any log failure
+		head, _ := n.Log.Get(n.ctx, slot.Subject()) // on error the round is not skipped; fetch reports log failures
 		return head
 	})
 }
 
-// lookup restores the part in slot first if this party wrote it before a restart. On a remote log,
-// it also restores the following parts of the same message.
+// lookup passes the part in the given slot to the machine, if this party wrote it before a restart.
+// On a remote log, it also restores the subsequent parts of the same message.
 func (n *node) lookup(first schema.Slot) error {
 	ahead, _ := bus.Window(n.Log)
 	remote, contiguous := ahead > 0, true
@@ -48,8 +49,9 @@ func (n *node) lookup(first schema.Slot) error {
 		contiguous = contiguous && err == nil && n.Machine.Restore(slot, data)
 		if remote && err == nil {
 			part := cachedPart{digest: sha256.Sum256(data)}
-			// The machine also keeps a copy, so cache only the start of a long message and let
-			// readAhead fetch the rest.
+			// Cache the contents of parts that this party will read back. The machine also keeps a
+			// copy, so to save memory, cache only the start of a long message and let readAhead
+			// fetch the rest.
 			if (slot.To == slot.From || slot.To == schema.All) && slot.Part < minReadAheadParts {
 				part.data = data
 			}
@@ -59,9 +61,9 @@ func (n *node) lookup(first schema.Slot) error {
 	})
 }
 
-// getEach is like getCached, but has the machine unseal the parts in batches before they are passed
-// to the callback. Batches start small and grow, so that a short download does not wait for one to
-// fill.
+// getEach is like getCached, but has the machine verify and decrypt the parts in batches before
+// they are passed to the callback. Batches start small and grow, so that a short download is not
+// delayed by waiting for a full batch.
 func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var batch []schema.Event
 	flush := func() error {
@@ -129,8 +131,9 @@ func (n *node) getCached(slots iter.Seq[schema.Slot], each func(schema.Slot, []b
 	return cmp.Or(err, failure)
 }
 
-// fetch reads and applies the parts in slots. Parts are written before the head that lists them, so
-// a missing part is an error unless it is withheld.
+// fetch reads and applies the parts in slots. Parts are normally written before the head that lists
+// them, so a part that stays missing is an error. Withheld parts are written later; if one is
+// missing, fetch just sets n.withheldMissing.
 func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 	return n.getEach(slices.Values(slots), func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) && withheld[slot] {

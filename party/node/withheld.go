@@ -18,9 +18,9 @@ const (
 	maxBackoff = 5 * time.Second
 )
 
-// awaitWithheld sleeps, with exponential backoff, if the last fetch found withheld parts missing.
-// Members should write these as soon as they have read all heads. The node logs the members that
-// have not, and ends the session at the deadline.
+// awaitWithheld sleeps, with exponential backoff, if the last fetch found withheld parts missing. A
+// withheld part is one that its sender writes only after reading all of the round's heads.
+// awaitWithheld logs the members whose parts are outstanding, and ends the session at the deadline.
 //
 // The wait blocks both the log reader and the tick goroutine, so awaitWithheld reads n.Ticks itself
 // and fold polls for aborts.
@@ -62,8 +62,8 @@ func (n *node) awaitWithheld() error {
 }
 
 // reportWithheld logs the members whose withheld parts are missing, or ends the session if the
-// deadline has passed. It acts only on a request (n.reportRequested) made before the latest fetch,
-// so members are not blamed on stale information.
+// deadline has passed. It does nothing unless n.reportRequested is set. The parts are fetched once
+// more after that field is set, so no member is blamed for a part that had already arrived.
 func (n *node) reportWithheld() error {
 	now, w := n.reportRequested, &n.clock.waiting
 	n.reportRequested = time.Time{}
@@ -82,11 +82,11 @@ func (n *node) reportWithheld() error {
 }
 
 // lookForAborts sets n.pendingAbort if a member has aborted while withheld parts are outstanding.
-// Parts are not ordered relative to heads on the log, so an abort takes precedence over them, no
-// matter when the log is read.
+// The log does not order parts relative to heads, so the abort takes precedence even if the parts
+// arrive. Otherwise the outcome would depend on when the log is read.
 //
-// The exception is a party that has already signed a head for the next round, which it did before
-// seeing any abort. After a restart it tries the parts first, to reach the same outcome as before.
+// The exception is a restarted party that has already signed a head for the next round. It had seen
+// no abort at that time, so it tries to fetch the parts first, to reach the same outcome as before.
 func (n *node) lookForAborts() error {
 	var abort error
 	for _, name := range n.Roster.Names() {

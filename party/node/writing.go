@@ -28,18 +28,18 @@ type write struct {
 	result    chan error
 }
 
-// begin waits for capacity in the window, then writes effect's part in the background. It skips a
-// part known to be on the log already.
+// begin waits until another concurrent write is allowed, then writes effect's part in the
+// background. It skips a part known to be on the log already.
 func (w *writeWindow) begin(effect party.Effect) error {
 	n, slot := w.node, effect.Slot
 	cached, found := n.cache[slot]
 	if found && cached.digest == sha256.Sum256(effect.Data) {
 		return n.checkAppend(effect, nil)
 	}
-	// A part that is likely to conflict is written alone: fresh random data, which another instance
-	// of this party may have written first, or a part that would reveal changed input after a
-	// restart. Otherwise later parts could overtake it and permanently fill their slots with wrong
-	// data.
+	// A part that may conflict with a record on the log is written with no other write in flight.
+	// Otherwise later parts could permanently fill their slots with wrong data before the conflict
+	// is noticed. This applies to random data, which another instance of this party may have
+	// written first, and to parts that would differ if the input had changed across a restart.
 	exclusive := effect.FirstWins || found || (slot.Round == 0 && slot.To == schema.All)
 	_, ahead := bus.Window(n.Log)
 	if exclusive || (len(w.pending) > 0 && w.pending[0].exclusive) {

@@ -14,7 +14,8 @@ func (g Groups) Of(key uint32) []uint32 { return g.members[g.starts[key]:g.start
 // an edge. If the keys are equal, i is listed once. Keys >= limit are ignored. Group uses a
 // parallel counting sort and calls keys twice per index.
 func Group(n int, limit uint32, keys func(i int) (a, b uint32)) Groups {
-	// Each range needs one counter per key, so use fewer ranges when there are many keys.
+	// The indices are split into ranges that are counted in parallel. Each range needs one counter
+	// per key, so use fewer ranges when there are many keys.
 	ranges := 2 * min(max(n/(2*int(limit)+1), 1), 32)
 	size := max(n/ranges+1, maxSerialSort)
 	each := func(from, to int, do func(key uint32, i int)) {

@@ -43,14 +43,15 @@ func For(n int, do func(i int)) {
 // Do runs tasks concurrently and waits for them, like [For].
 func Do(tasks ...func()) { For(len(tasks), func(i int) { tasks[i]() }) }
 
-// Ranges splits [0, n) into consecutive ranges of at most size indices, and calls do for each range
-// concurrently, like [For].
+// Ranges splits [0, n) into consecutive ranges of the given size, of which the last may be shorter.
+// It calls do(from, to) for each range concurrently, like [For].
 func Ranges(n, size int, do func(from, to int)) {
 	For((n+size-1)/size, func(i int) { do(i*size, min(n, (i+1)*size)) })
 }
 
-// Each calls do for every index in [0, n), in concurrent batches of size indices. Use it when do is
-// too cheap to schedule individually with [For], but costly enough to justify an indirect call.
+// Each calls do(i) for every i in [0, n), running batches of the given size concurrently. Use it
+// when the work per index is too small to schedule individually with [For], but large enough to
+// justify an indirect call.
 func Each(n, size int, do func(i int)) {
 	Ranges(n, size, func(from, to int) {
 		for i := from; i < to; i++ {
@@ -74,9 +75,9 @@ func Clone[T any](list []T, capacity int) []T {
 	return copied
 }
 
-// Collect calls items for each range, like [Ranges], and returns the values passed to add, in range
-// order. It makes a counting pass first to size the result exactly, so items must add the same
-// number of values each time.
+// Collect splits [0, n) like [Ranges], calls the items function for each range, and returns the
+// values that it passes to add, in range order. A preliminary pass counts the values to size the
+// result, so items must add the same number of values each time it is called for a range.
 func Collect[T any](n, size int, items func(from, to int, add func(T))) []T {
 	starts := Map(n, size, func(from, to int) (count int) {
 		items(from, to, func(T) { count++ })

@@ -6,10 +6,10 @@ import (
 	"riskprop/party"
 )
 
-// Cheat wraps first and the rounds that follow it to simulate a malicious party. It calls alter
-// with the round's name and each outgoing chunk, and sends the result instead. Empty chunks are
-// omitted. Altered messages are sealed and signed like honest ones, so the other parties must
-// detect the error from their content.
+// Cheat wraps the given round and its successors to simulate a malicious party. It calls alter with
+// the round's name and each outgoing chunk, and sends the result instead. Empty chunks are omitted.
+// Altered messages are encrypted and signed like honest ones, so the other parties must detect the
+// cheating from their content.
 func Cheat(first party.Round, alter func(round string, chunk party.Chunk) party.Chunk) party.Round {
 	return &cheat{first, alter}
 }
@@ -47,8 +47,8 @@ func (c *cheat) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// Next returns the next round, altered as well. The final round is not altered, since tests read
-// its result.
+// Next returns the next round, wrapped so that it cheats too. The final round is returned
+// unwrapped, so that tests can read its result.
 func (c *cheat) Next(in party.Inbox) (party.Round, error) {
 	next, err := c.Round.Next(in)
 	if err != nil || next.Plan().Final {

@@ -16,8 +16,8 @@ const (
 
 // CrashEverywhere reruns the session once per crash point, crashing and restarting member at that
 // point. There is a crash point before and after each of member's operations; a stride of n tests
-// every n-th one. Parties take turns, so even the order of the log must match the reference. It
-// returns the number of runs.
+// every n-th one. The parties run in a fixed order, so the records must be in the same order as in
+// the reference run. It returns the number of runs in which member crashed.
 func (ref *Reference) CrashEverywhere(member int, others Others, stride int) (int, error) {
 	for at := 0; ; at += stride {
 		faults := func(start int) func(Step) error {
@@ -36,15 +36,16 @@ func (ref *Reference) CrashEverywhere(member int, others Others, stride int) (in
 	}
 }
 
-// CrashAgainAndAgain runs the session once and crashes member repeatedly: after its k-th start, at
-// the k-th crash point. It returns the number of starts.
+// CrashAgainAndAgain runs the session once and crashes member repeatedly, letting it pass one more
+// crash point after each restart; see [Reference.CrashEverywhere]. It returns the number of times
+// member was started.
 func (ref *Reference) CrashAgainAndAgain(member int, others Others) (int, error) {
 	return ref.runWithCrashes(member, others, failAt)
 }
 
-// FailAndRetry runs the session twice, failing each of member's operations once: before it takes
-// effect in the first run, and afterwards in the second. The member continues with the same machine
-// instead of restarting.
+// FailAndRetry runs the session twice, making each of member's operations fail once. In the first
+// run an operation fails before it takes effect, and in the second run after it has taken effect.
+// The member continues with the same machine instead of restarting.
 func (ref *Reference) FailAndRetry(member int) error {
 	for _, after := range []bool{false, true} {
 		failed := make(map[Step]bool)
@@ -89,7 +90,8 @@ func (ref *Reference) AllCrashes(member int) (runs, starts int, err error) {
 	return runs, starts, errors.Join(errs...)
 }
 
-// failAt returns a [Reader.Fault] hook that fails with errCrash on call number at, counting from 0.
+// failAt returns a [Reader.Fault] hook that returns errCrash on the call with the given index,
+// counting from 0.
 func failAt(at int) func(Step) error {
 	return func(Step) error {
 		at--
@@ -137,8 +139,8 @@ func (ref *Reference) runAndCompare(log *Log, member int, others Others, start f
 	return errors.Join(ref.checkLog(log, true), ref.checkResult(member, r.Machine))
 }
 
-// runWithOthers runs all members in turn. It drives member by calling step, and simulates the rest
-// as selected by others.
+// runWithOthers runs all members in turn. It drives the given member by calling step. The others
+// argument selects how the remaining members are simulated.
 func (ref *Reference) runWithOthers(log *Log, member int, others Others, step func() (bool, error)) error {
 	var readers []*Reader
 	defer func() { closeAll(readers) }()

@@ -22,8 +22,8 @@
 //   - [Reference.Twins]: two copies of every party run at once
 //   - [Reference.Schedule]: heads arrive late, some parties are slow, and some crash
 //
-// The last two derive their order from a seed. Seeds that have exposed a bug are saved as
-// regression cases; see [Cases].
+// Twins and Schedule interleave the parties at random, using a seed. Seeds that have exposed a bug
+// are saved as regression cases; see [Cases].
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package partytest

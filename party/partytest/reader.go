@@ -49,7 +49,7 @@ type Reader struct {
 	prefetching bool                // the current effects fetch parts of an incomplete round, and may fail
 	failedAt    map[schema.Slot]int // length of the log when each part's prefetch last failed
 	sent        int                 // one more than the last round in which this reader has sent its head
-	voted       int                 // round number in the slot of this reader's last vote
+	voted       int                 // slot round of the last FirstWins record written; prevents repeated votes
 	ignored     int
 	err         error // error returned by the last step
 }
@@ -125,7 +125,8 @@ func (r *Reader) step() (bool, error) {
 
 // begin selects the reader's next task and reports whether there is one. In order of priority, the
 // tasks are: fetch the parts of a complete round, apply the next head, send this party's messages,
-// prefetch, and vote. To request the next head, it leaves r.next nil.
+// prefetch, and vote. It sets r.next to iterate over the task's effects, or leaves it nil if the
+// task is to apply a head.
 func (r *Reader) begin() bool {
 	m := r.Machine
 	unread := r.read < len(r.log.Heads) && (r.visible < 0 || r.read < r.visible)
@@ -179,7 +180,7 @@ func (r *Reader) beginVote(overdue bool) bool {
 	return due && effect.Slot.Round > r.voted && r.queue([]party.Effect{effect})
 }
 
-// queue makes effects the reader's pending work. It returns false if effects is empty.
+// queue makes the given effects the reader's pending work. It returns false if there are none.
 func (r *Reader) queue(effects []party.Effect) bool {
 	if len(effects) == 0 {
 		return false
@@ -294,7 +295,7 @@ func (r *Reader) fold() error {
 	return err
 }
 
-// errStall is wrapped when no party has anything to do and not all are done.
+// errStall indicates that the session is unfinished but no party can make progress.
 var errStall = errors.New("the session stands still")
 
 // stallError wraps errStall with m's current round and the members it is waiting for.
