@@ -20,15 +20,16 @@ const MinReported = 5
 // returned wrapped.
 var ErrTooFew = errors.New("too few labels to learn from")
 
-// Month holds the features and labels of one export, which may cover a period of any length.
+// Month holds the features and labels from one export of a bank's data. Despite the name, it may
+// cover a period of any length.
 type Month struct {
 	*Features
 	Labels ledger.Labels
 	Dates  map[string]ledger.Date // label dates by account id; see [ledger.Ledger.ReadLabelDates]
 }
 
-// History is a sequence of a bank's months, with each report assigned to the month it concerns. It
-// is immutable.
+// History holds a bank's training data for a sequence of months. Each report of a suspicious
+// account is assigned to the month it concerns. A History is immutable.
 type History struct {
 	ByMonth  []int // number of reports used for training in each month
 	Unplaced int   // number of reports whose date or account is not in the data
@@ -39,7 +40,7 @@ type History struct {
 	undated     bool           // whether any report for the last month has no date
 	extraLabels []string       // labels to train on besides ledger.Reported
 	trained     map[string]int // number of reported examples per label
-	starts      []position     // first position of each month, followed by the total count
+	starts      []position     // position of each month's first example, then the total number of examples
 
 	// classes[0] holds the unreported examples, sorted by position, and classes[1] the reported
 	// ones, sorted by id. Months without reports contribute to neither class. A reported account
@@ -51,7 +52,7 @@ type History struct {
 // report is a label that marks an account as a positive training example.
 type report struct {
 	label string
-	month int // index of the first month that lists the report; assignMonth overrides it if dated
+	month int // index in History.months: the month of date or, if undated, the first to list the report
 	date  ledger.Date
 }
 
@@ -70,7 +71,7 @@ func (m Month) reports(k int, more []string) map[string][]report {
 	for id, dates := range m.Labels.Reports {
 		label := cmp.Or(m.Labels.ByID[id], ledger.Reported)
 		for _, date := range dates {
-			if date != m.Labels.Dates[id] { // the report with that date was handled above, via ByID
+			if date != m.Labels.Dates[id] { // the loop over ByID handles the label dated Labels.Dates[id]
 				reports[id] = append(reports[id], report{label, k, date})
 			}
 		}
@@ -79,10 +80,12 @@ func (m Month) reports(k int, more []string) map[string][]report {
 	return reports
 }
 
-// NewHistory builds a history from one or more months, oldest first. more lists additional labels
-// to train on, as in [Features.Select]. A report is assigned to the month of its date or, if
-// undated, to the first month that lists it. A later month can add a date or clear the account. All
-// months but the last may be [Features.Unloaded].
+// NewHistory builds a history from one or more months, oldest first. The more argument lists
+// additional labels to train on, as in [Features.Select]. All months but the last may come from
+// [Features.Unloaded].
+//
+// A report is assigned to the month of its date or, if undated, to the first month that lists it. A
+// later month's labels can add a date to the report, or withdraw it by clearing the account.
 func NewHistory(months []Month, more ...string) (*History, error) {
 	reports := make(map[string][]report)
 	for k, m := range months {
@@ -129,8 +132,8 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 	return h, nil
 }
 
-// placement links a report to its example. position and hash are valid only if the account was
-// found in the report's month.
+// placement links a report to its training example. The position and hash fields are valid only if
+// the account was found in the report's month.
 type placement struct {
 	report
 	id       string
@@ -140,8 +143,8 @@ type placement struct {
 }
 
 // assignMonth sets a dated report's month to the one that covers its date, or to -1 if none does.
-// Among several, it picks the one whose range the date is furthest inside. It also records reports
-// for the last month in h.current.
+// If several do, it picks the one where the date is furthest inside the date range. It also adds id
+// to h.current if r, dated or not, applies to the last month.
 func (h *History) assignMonth(id string, r *report) error {
 	if r.date != 0 {
 		r.month = -1
@@ -165,8 +168,8 @@ func (h *History) assignMonth(id string, r *report) error {
 	return nil
 }
 
-// addMonth locates the examples for month k's reports. If it finds any, it adds that month's
-// unreported accounts to h.classes[0].
+// addMonth looks up the accounts reported for month k and records their positions in reports. If it
+// finds any, it adds that month's unreported accounts to h.classes[0].
 func (h *History) addMonth(k int, reports []placement) error {
 	if !slices.ContainsFunc(reports, func(r placement) bool { return r.month == k }) {
 		return nil

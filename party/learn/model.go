@@ -9,12 +9,14 @@ import (
 	"riskprop/party/parallel"
 )
 
-// treeShare is the weight of the trees when their log-odds are averaged with the first
-// regression's.
+// treeShare is the weight of the trees when their log-odds are averaged with the log-odds from the
+// regression on standardized features.
 const treeShare = 0.6
 
-// Model scores the accounts of any month, using boosted trees and two logistic regressions. It
-// reveals which accounts were reported, so it is as confidential as the labels.
+// Model scores the accounts of any month, using boosted trees and two logistic regressions. The
+// first regression uses standardized features. The second uses profiles, which are feature vectors
+// scaled to a fixed norm. A Model reveals which accounts were reported, so it is as confidential as
+// the labels.
 type Model struct {
 	header
 	Seed       uint64         `json:"seed"`
@@ -39,8 +41,8 @@ type repeat struct {
 type member struct {
 	Prior   float64   `json:"prior"` // baseline log-odds, added to each submodel's output
 	Trees   forest    `json:"trees"`
-	Linear  []float64 `json:"linear"`  // weights of the first regression, on standardized features
-	Profile []float64 `json:"profile"` // weights of the second regression, on profiles
+	Linear  []float64 `json:"linear"`  // regression weights for example.standardised
+	Profile []float64 `json:"profile"` // regression weights for example.profile
 }
 
 // Score scores the accounts in f. reported lists the ids of any reported accounts.
@@ -77,9 +79,13 @@ func (m *Model) logOddsOf(list []example) []float64 {
 	return m.logOdds(len(list), func(i int) example { return list[i] })
 }
 
-// logOdds returns the log-odds of being reported for n examples. It averages all banks' second
-// regressions, weighted by report count. The trees and first regression together get a weight
-// between 1/4 and 1/2, rising with this bank's fraction of the reports, or 0 if it has none.
+// logOdds returns the log-odds of being reported for the examples at(0) to at(n-1). Each result is
+// a weighted mean of two estimates.
+//
+// One estimate comes from this bank's trees and its regression on standardized features. Its weight
+// rises from 1/4 to 1/2 with this bank's fraction of all reports, but is 0 if the bank has none.
+// The other averages all banks' regressions on profiles (see example.profile), weighted by report
+// count, with other banks' counts capped at maxWeight.
 func (m *Model) logOdds(n int, at func(i int) example) []float64 {
 	total, pooled := float64(m.Reported), make([]float64, m.profileWidth())
 	for _, x := range m.Experience {
@@ -105,8 +111,9 @@ func (m *Model) logOdds(n int, at func(i int) example) []float64 {
 	return z
 }
 
-// ownLogOdds averages the log-odds of the ensemble members that were trained without e's account.
-// detailed combines the trees and the first regression; second comes from the second regression.
+// ownLogOdds averages the log-odds of the ensemble members whose fold contains e's account. The
+// first result combines the trees with the regression on standardized features. The second comes
+// from the regression on profiles.
 func (m *Model) ownLogOdds(e example, standardised, profile []float64) (detailed, second float64) {
 	for r := range m.repeats {
 		unseen := &m.repeats[r].Members[e.hash.fold(m.repeats[r].Salt)]
@@ -117,9 +124,9 @@ func (m *Model) ownLogOdds(e example, standardised, profile []float64) (detailed
 	return detailed / repeats, second / repeats
 }
 
-// score converts the log-odds of being reported to a score below 1. The odds equal the probability
-// of laundering if a bank misses as many launderers as it reports. Tanh limits them smoothly,
-// whereas a hard cap would create ties.
+// score converts the log-odds of being reported to a score below 1, with six decimals. The odds of
+// a report approximate the probability of laundering, assuming that a bank misses as many
+// launderers as it reports. Tanh bounds the odds smoothly, whereas a hard cap would create ties.
 func score(logOdds float64) float64 {
 	return min(math.Round(1e6*math.Tanh(math.Exp(logOdds))), 1e6-1) / 1e6
 }

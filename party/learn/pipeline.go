@@ -22,7 +22,8 @@ type Pipeline struct {
 	// Fallback makes Run use the accounts' existing scores if there are too few labels to train on.
 	// Without it, Run returns an error wrapping [ErrTooFew].
 	Fallback bool
-	// HideReports makes a reported account send its ordinary score to other banks, instead of 1.
+	// HideReports keeps a reported account's ordinary score in [Scoring.Sent], instead of 1, so
+	// that the score does not reveal the report to other banks.
 	HideReports bool
 	// MeanScore is the mean to which the scores are scaled. If it is set, only accounts reported
 	// for the scored month get a score of 1. If it is 0, nothing is scaled and report dates do not
@@ -56,7 +57,8 @@ type Scoring struct {
 	unmarked []float64 // value of Sent before any reported account is set to 1
 }
 
-// Run trains a model, adds the experience of other banks, and scores the month.
+// Run trains a model unless p.Model is set, adds the experience of other banks, and scores the last
+// month of h.
 func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 	month := h.months[len(h.months)-1]
 	model, err := p.model(ctx, h)

@@ -25,7 +25,8 @@ func (h *History) judge(m *Model, reported []example, p Pipeline) (Quality, erro
 	return r.quality(), err
 }
 
-// ranking is a histogram of log-odds whose bin boundaries are the reported accounts' values.
+// ranking records how unreported accounts rank relative to reported ones. It is a histogram whose
+// bin boundaries are the log-odds of the reported accounts.
 type ranking struct {
 	values []float64 // distinct log-odds of the reported accounts, ascending
 	hits   []float64 // hits[i] counts reported accounts at values[i]
@@ -75,7 +76,7 @@ func (r *ranking) quality() (q Quality) {
 type Importance struct {
 	Feature string  `json:"feature"`
 	Share   float64 `json:"share"`  // feature's fraction of the total gain over all tree splits
-	Higher  bool    `json:"higher"` // whether reported accounts have a higher mean than the others
+	Higher  bool    `json:"higher"` // whether the feature's mean is higher for reported accounts
 }
 
 func importance(names []string, byMember [][]float64, reported []example) []Importance {
@@ -84,8 +85,8 @@ func importance(names []string, byMember [][]float64, reported []example) []Impo
 		floats.Add(gains, member)
 	}
 	total, lead := floats.Sum(gains), make([]float64, len(gains)+1)
-	// If the reported accounts' mean exceeds the overall mean, it also exceeds the unreported
-	// accounts' mean.
+	// Standardized features are centred on the mean of all accounts, so a positive sum indicates
+	// that the feature is higher for reported accounts than for unreported ones.
 	for _, e := range reported {
 		floats.Add(lead, e.standardised())
 	}

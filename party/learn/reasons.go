@@ -20,8 +20,9 @@ const (
 	minContribution   = 0.05 // smallest log-odds increase that is listed
 )
 
-// behaviours groups related features. It maps a feature name's prefix, ignoring the payment
-// direction, to a behaviour. Any other feature is a behaviour of its own.
+// behaviours maps feature name prefixes to behaviours, the groups of related features that
+// reasons.csv lists. The prefix may follow a payment direction. A feature that matches no prefix
+// forms its own group.
 var behaviours = map[string]string{
 	"burst": behaviour.Counterparties, "amount_mean": behaviour.AmountMax, "amount_deviation": behaviour.AmountMax,
 	"reach": "reach", "time": "time", "quick": behaviour.Quick, "passed": behaviour.Passed,

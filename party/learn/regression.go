@@ -16,8 +16,9 @@ const (
 	profileBias   = 1.5  // constant term appended to each profile
 )
 
-// standardised returns e's input to the first regression: its features as clipped z-scores within
-// its month, then a bias term large enough that the L2 penalty barely affects the intercept.
+// standardised returns e's features as regression input: z-scores relative to e's month, limited to
+// ±clip. It appends a constant bias term, large enough that the L2 penalty barely affects the
+// intercept.
 func (e example) standardised() []float64 {
 	return e.appendStandardised(make([]float64, 0, len(e.row)+1))
 }
@@ -33,8 +34,8 @@ func (e example) appendStandardised(x []float64) []float64 {
 	return append(x, 10)
 }
 
-// profile returns e's input to the second regression: each feature's signed and absolute deviation
-// from the mean. All profiles have the same norm, so that accounts carry equal weight.
+// profile returns e's profile, a regression input built from each standardized feature and its
+// absolute value. All profiles are scaled to the same norm, so that accounts carry equal weight.
 func (e example) profile() []float64 {
 	return toProfile(e.appendStandardised(make([]float64, 0, 2*len(e.row)+1)))
 }
@@ -49,8 +50,9 @@ func toProfile(standardised []float64) []float64 {
 	return append(x, profileBias)
 }
 
-// regress fits an L2-penalized logistic regression with log-odds offset + w·row, and returns w. The
-// loss depends on the labels only through reported, the sum of the reported accounts' rows.
+// regress fits an L2-penalized logistic regression and returns its weights w. A row's log-odds are
+// offset + w·row. The reported argument is the sum of the reported accounts' rows, which is all
+// that the loss needs to know about the labels.
 func regress(rows [][]float64, reported []float64, offset, ridge float64) []float64 {
 	gradient := make([]float64, len(reported))
 	problem := optimize.Problem{
@@ -65,7 +67,7 @@ func regress(rows [][]float64, reported []float64, offset, ridge float64) []floa
 			}
 			return loss
 		},
-		Grad: func(to, _ []float64) { copy(to, gradient) }, // the line search calls Func first
+		Grad: func(to, _ []float64) { copy(to, gradient) }, // Func runs first and computes gradient
 	}
 	settings := &optimize.Settings{GradientThreshold: 0.1, MajorIterations: 200}
 	// The error is ignored: the loss is smooth and convex, so a line search fails only at the limit

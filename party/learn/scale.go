@@ -71,9 +71,10 @@ func scaleOwn(accounts []ledger.Account, mean float64) (scores, sent []float64) 
 
 func odds(score float64) float64 { return math.Atanh(min(score, maxScore)) }
 
-// oddsFloor returns a smoothing term to add to the odds of bank-supplied scores. It grows with the
-// fraction of zero scores, up to two thirds of the total odds. Without it, a few flagged accounts
-// would carry the whole mean, and other banks would receive their scores as near certainty.
+// oddsFloor returns a smoothing term to add to the odds of each bank-supplied score. The term grows
+// with the fraction of zero scores, and makes up at most two thirds of the resulting total unless
+// all scores are zero. Without it, if most scores were zero, scaling to the required mean would
+// push the rest close to 1, which other banks would take as near certainty.
 func oddsFloor(scores []float64) float64 {
 	var zeros, sum float64
 	for _, x := range scores {
@@ -89,9 +90,10 @@ func oddsFloor(scores []float64) float64 {
 	return max(2*(zeros/n)*(sum/n), math.SmallestNonzeroFloat64)
 }
 
-// withoutMarks returns accounts with the score 1, which marks a reported account, replaced. If the
-// sent score is 1, it becomes the median of the unmarked sent scores; otherwise the private part is
-// dropped. reported must be sorted.
+// withoutMarks returns accounts with ordinary scores in place of the score 1 that marks a reported
+// account. If the account's sent score (see [ledger.Account.Sent]) is below 1, that becomes its
+// score. Otherwise it gets the median sent score, computed without such accounts. The ids in
+// reported must be sorted.
 func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account {
 	var sent []float64
 	for _, a := range accounts {
@@ -99,7 +101,7 @@ func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account
 			sent = append(sent, a.Sent())
 		}
 	}
-	if sent == nil { // every account is marked, so no score stands out
+	if sent == nil { // every account is reported and sends 1, so there is no median to use
 		return accounts
 	}
 	slices.Sort(sent)

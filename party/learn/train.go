@@ -15,7 +15,7 @@ const (
 
 	// Sample size limits, which bound the cost of training one ensemble member.
 	maxReported    = 2500
-	baseUnreported = 3600 // limit on unreported accounts; raised to 4 per reported account if that is larger
+	baseUnreported = 3600 // maximum unreported examples, or 4 per reported example if that is more
 )
 
 // Train fits a model to the reports. It may be called concurrently.
@@ -79,8 +79,8 @@ func (h *History) newModel() *Model {
 	return &Model{header: head, Trained: map[string]int{}, Importance: []Importance{}}
 }
 
-// evenSalt searches for a hash salt that spreads the accounts of small classes evenly across the
-// folds.
+// evenSalt tries random hash salts and returns the one that spreads the first 200 examples of each
+// class most evenly across the folds. This matters when a class is small.
 func (h *History) evenSalt(random *rand.Rand) (best uint64) {
 	const tries, counted = 200, 200
 	least := math.Inf(1)
@@ -108,7 +108,7 @@ type sample struct {
 	examples  []example
 	y         []float64 // 1 if reported, else 0
 	prior     float64   // log-odds of a report in the sample
-	offset    float64   // log-odds correction for subsampling the classes
+	offset    float64   // added to the log-odds to correct for the classes' different sampling rates
 }
 
 // draw fills s with the positions and labels of randomly chosen accounts outside the given fold.

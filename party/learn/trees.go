@@ -28,7 +28,8 @@ type node struct {
 // forest is a sum of trees, boosted on the logistic loss.
 type forest [][]node
 
-// logOdds returns the sum of the trees' outputs for row, excluding the prior.
+// logOdds returns the sum of the trees' outputs for row. The caller adds the baseline,
+// member.Prior.
 func (f forest) logOdds(row []float32) (z float64) {
 	for _, tree := range f {
 		n := &tree[0]
@@ -88,7 +89,7 @@ type grower struct {
 // histogram holds summed moments, indexed by position in grower.columns and then by bin.
 type histogram [][bins]moments
 
-// leaf is a node that may yet be split, with its best split.
+// leaf describes a leaf of a tree under construction, and the best split found for it.
 type leaf struct {
 	node         int
 	rows         []int32
@@ -158,8 +159,9 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 	return tree, ends
 }
 
-// newGrower bins each feature by quantile. Boundaries lie halfway between adjacent values, so that
-// a count falls in the same bin when the month's length differs.
+// newGrower returns a grower with each feature of examples binned by quantile. Boundaries lie
+// halfway between adjacent values, so that a count scaled to 30 days stays in its bin when the
+// length of the month changes slightly.
 func newGrower(examples []example) *grower {
 	g, column := &grower{byRow: make([]moments, len(examples))}, make([]float32, len(examples))
 	for j := range examples[0].row {

@@ -8,8 +8,8 @@ import (
 )
 
 // Arc is a ledger entry oriented in the direction in which a score propagates, from Source to
-// Destination. The destination's bank supplies the amount, and the source's bank confirms the
-// account pair.
+// Destination. The destination's bank supplies the amount, and the source's bank confirms that it
+// also lists this pair of accounts.
 type Arc struct {
 	Edge
 	Entry  int // index for [Ledger.Entry]
@@ -18,7 +18,8 @@ type Arc struct {
 	From, To int // in a compact ledger, the [Ledger.Numbers] of Source and Destination
 }
 
-// Effect describes how an arc contributes to its destination's score.
+// Effect describes how an arc contributes to its destination's score, which is based on a weighted
+// mean of the sources' scores.
 type Effect uint8
 
 // Possible effects of an arc.
@@ -29,8 +30,8 @@ const (
 )
 
 // directions returns the number of directions in which e propagates a score. By default, scores
-// follow the money. With Neighbourhood, they travel both ways between two accounts, and not along
-// other edges.
+// travel from payer to payee. With r.Neighbourhood, they travel both ways, but only if e connects
+// two different accounts.
 func (r Rules) directions(e Edge) int {
 	switch {
 	case !r.Neighbourhood:
@@ -45,8 +46,8 @@ func (r Rules) directions(e Edge) int {
 // funds or income from non-members.
 func (e Edge) joinsAccounts() bool { return !e.FromOutside() && e.Source != e.Destination }
 
-// Arcs yields all arcs that are not Ignored, in entry order. Both propagation methods compute on
-// these arcs, in the clear and under encryption.
+// Arcs yields all arcs that are not Ignored, in entry order. They are the input to both plaintext
+// and encrypted propagation, whichever method is used.
 func (l *Ledger) Arcs(m Matching) iter.Seq[Arc] { return l.ArcsOf(m, 0, l.Entries()) }
 
 // ArcsOf is like [Ledger.Arcs] for the entries in [from, to). Two banks agree on which of their
@@ -70,9 +71,9 @@ func (l *Ledger) ArcsOf(m Matching, from, to int) iter.Seq[Arc] {
 	}
 }
 
-// Amount returns the amount of entry i of a compact ledger, and false if the entry is marked
-// LeftOut. Like [Ledger.Numbers], it avoids looking up names. It is exported for riskprop's own
-// commands.
+// Amount returns the amount of entry i of a compact ledger. The second result is false if the entry
+// is marked LeftOut. Unlike [Ledger.Entry], it does not look up bank names or account ids. It is
+// exported for riskprop's own commands.
 func (l *Ledger) Amount(i int) (amount float64, counts bool) {
 	exact := fixed.Units(l.graph.amounts[i])
 	if l.graph.amounts[i] >= isLarge {
@@ -89,14 +90,14 @@ func (l *Ledger) effect(m Matching, i int, leftOut, inbound bool) Effect {
 	case !inbound && status.inPeriod():
 		return Counted
 	case !inbound || i >= l.Len():
-		return Ignored // the destination's bank has not booked it in the period
+		return Ignored // the destination's bank has not booked the payment in this period
 	case status == Unlisted:
 		return Unconfirmed
 	}
 	return Counted
 }
 
-// Feeds reports whether an edge has an arc that ends at an account of the bank.
+// Feeds reports whether e is directed so that it can carry a score to one of this bank's accounts.
 func (l *Ledger) Feeds(e Edge) bool {
 	if l.Rules.Neighbourhood {
 		return e.joinsAccounts()
@@ -104,15 +105,15 @@ func (l *Ledger) Feeds(e Edge) bool {
 	return e.Destination.Bank == l.Bank
 }
 
-// Effect returns the effect of entry i on this bank's account or, if none of its arcs ends at this
-// bank, on the other bank's account.
+// Effect returns the effect of entry i's arc into this bank. If there is no such arc, it returns
+// the effect of the outgoing arc.
 func (l *Ledger) Effect(m Matching, i int) Effect {
 	e := l.Entry(i)
 	return l.effect(m, i, e.LeftOut, l.Feeds(e))
 }
 
-// Income returns the ascending indexes of the edges that have an arc into this bank with the given
-// effect. It omits edges marked LeftOut.
+// Income returns the indexes, in ascending order, of the edges whose arc into this bank has the
+// given effect. It omits edges marked LeftOut.
 func (l *Ledger) Income(m Matching, effect Effect) []int {
 	return parallel.Collect(l.Len(), stride, func(from, to int, add func(int)) {
 		for i := from; i < to; i++ {

@@ -11,14 +11,14 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Banks returns own and the other bank names in transactions, sorted. It may miss names in rows
-// that [Read] rejects. Names that differ from own only in case, punctuation or character width are
-// omitted as typos.
+// Banks returns the sorted bank names in transactions, always including own, the caller's bank.
+// Names that differ from the caller's only in case, accents, spacing, punctuation or character
+// width are omitted as typos. Banks may miss names in rows that [Read] rejects.
 func Banks(own string, transactions File) ([]string, error) {
 	return Files{Transactions: transactions}.Banks(own)
 }
 
-// Banks is like the function [Banks].
+// Banks is like the function [Banks], but reads f.Transactions.
 func (f Files) Banks(own string) ([]string, error) {
 	t, err := open(f.Transactions, []string{"bank_source", "bank_destination"}, 2)
 	if errors.Is(err, tabular.ErrEmpty) {
@@ -107,9 +107,10 @@ func printable(name string) string {
 	return name
 }
 
-// resembles reports whether two folded names are equal, or differ by one letter or transposition.
-// Differences in a digit and substitutions of the first or last letter (bank-a, bank-b) are assumed
-// to be intentional.
+// resembles reports whether two names, normalized by [tabular.Fold], are equal or differ by a
+// likely typo: one letter added, removed or replaced, or two adjacent letters swapped. A difference
+// is assumed to be intentional if it involves a digit, if it replaces the first or last letter
+// (bank-a, bank-b), or if both names are shorter than 4 bytes.
 func resembles(a, b string) bool {
 	if a == b || max(len(a), len(b)) < 4 {
 		return a == b

@@ -7,12 +7,12 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Rows are parsed speculatively in parallel. Parsing has no side effects except on the text
-// reader's state, such as the detected decimal mark. Few rows change that state, and a detected
-// setting is final. Copies of the reader (forks) therefore parse ahead, and their rows are consumed
-// in order. The main reader reparses any line that would change its state, is not a complete row,
-// or has a value that a later state may make valid. The result is the same as with sequential
-// parsing.
+// Rows are parsed speculatively in parallel. The only side effect of parsing is on the text
+// reader's state, such as the detected decimal mark. Few rows change that state, and a setting
+// never changes once detected. Copies of the reader (forks) can therefore parse ahead, and their
+// rows are consumed in order. The main reader reparses any line that would change its state, is not
+// a complete row, or has an invalid value, since a setting detected in the meantime may make it
+// valid. The result is the same as with sequential parsing.
 
 // Batch size limits. Early batches are small because the file's format is still being detected.
 const (
@@ -28,7 +28,7 @@ type draft[T any] struct {
 	valid bool
 }
 
-// batch holds the drafts of consecutive lines.
+// batch holds consecutive lines and the results of parsing them speculatively.
 type batch[T any] struct {
 	table  *Table
 	parse  func(*Table, *T) (flawless bool)
@@ -39,8 +39,9 @@ type batch[T any] struct {
 	drafts []draft[T]
 }
 
-// eachParsed parses t's rows in parallel, starting with a batch of size bytes, and calls take for
-// each in order. It collects take's errors like [Table.each]. parse must overwrite the whole value.
+// eachParsed parses t's rows in parallel and passes each result to the take function, in order.
+// Errors are collected as in [Table.each]. The size argument is the first batch's size in bytes.
+// The parse function must overwrite its whole *T, because values are reused.
 func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool), take func(*T) error) error {
 	b := &batch[T]{table: t, parse: parse, size: size}
 	var value T
@@ -65,8 +66,8 @@ func (r *reader) each(t *Table, parse func(*Table, *row) error, take func(*row) 
 	}, take)
 }
 
-// next consumes the next line and returns its draft. If the main reader must parse the line
-// instead, next leaves it unread and returns nil.
+// next consumes the next line and returns its speculatively parsed result. If there is no usable
+// result, it returns nil and leaves the line for the caller to parse.
 func (b *batch[T]) next() *draft[T] {
 	t := b.table
 	text, line := t.text.Unread()
@@ -107,7 +108,7 @@ func (b *batch[T]) fill(text []byte) {
 	}
 }
 
-// draft parses the batch's lines in [from, to) using a fork of the reader.
+// draft parses the lines in [from, to) into b.drafts, using a copy of the reader.
 func (b *batch[T]) draft(from, to int) {
 	t := new(*b.table)
 	var d *draft[T]
@@ -121,8 +122,9 @@ func (b *batch[T]) draft(from, to int) {
 	}
 }
 
-// reserveRows may grow a full slice to the capacity estimated for the whole file. Growing
-// incrementally would hold most rows in memory twice.
+// reserveRows returns rows, reallocated for the estimated length of the whole file if the slice is
+// full and many more rows are expected. If append grew it step by step, the last copy would hold
+// most rows in memory twice.
 func reserveRows[T any](rows []T, t *Table) []T {
 	if len(rows) < cap(rows) {
 		return rows

@@ -4,9 +4,10 @@ import (
 	"strings"
 )
 
-// Canonical returns e with its ids in the form that banks compare: with Reconcile, lower-case ids
-// become upper case. The reader has already merged these two spellings, so distinct ids stay
-// distinct, and both banks count the same number of sources on their shared edges.
+// Canonical returns e with its account ids in the form that banks compare. If r.Reconcile is set,
+// ids that are entirely lower case become upper case. Reading a ledger already merges these two
+// spellings into one account, so distinct accounts keep distinct ids, and two banks count the same
+// number of payers on their shared edges.
 func (r Rules) Canonical(e Edge) Edge {
 	if r.Reconcile {
 		e.Source.ID, e.Destination.ID = canonical(e.Source.ID), canonical(e.Destination.ID)
@@ -14,8 +15,8 @@ func (r Rules) Canonical(e Edge) Edge {
 	return e
 }
 
-// canonical converts a lower-case id to upper case. It depends on id alone, so other rows cannot
-// affect whether an account pair matches.
+// canonical converts id to upper case unless it already contains an upper-case letter. The result
+// depends on id alone, so other rows cannot affect whether two banks' spellings match.
 func canonical(id string) string {
 	if strings.ContainsFunc(id, isUpper) {
 		return id
@@ -24,7 +25,8 @@ func canonical(id string) string {
 }
 
 // twin returns id in the opposite case. A mixed-case id, such as a base64 pseudonym, is unchanged.
-// Only ASCII letters are considered, so that matching tags do not depend on the Unicode version.
+// Only ASCII letters are considered, so that matching between banks does not depend on the Unicode
+// version.
 func twin(id string) string {
 	if strings.ContainsFunc(id, isUpper) && strings.ContainsFunc(id, isLowerASCII) {
 		return id
@@ -39,9 +41,10 @@ func twin(id string) string {
 
 func isLowerASCII(r rune) bool { return 'a' <= r && r <= 'z' }
 
-// mergeTwin makes id an alias of its opposite-case spelling and returns that account's number, or 0
-// if there is no such account. A foreign account seen with both spellings gets the canonical one,
-// regardless of row order.
+// mergeTwin looks for a known account spelled like id in the opposite case. If there is one, it
+// adds id as an alias and returns the account's index in r.endpoints; otherwise it returns 0.
+// Another bank's account then takes the upper-case spelling regardless of row order, unless id
+// comes from the margin file.
 func (r *reader) mergeTwin(bank *bank, id string) uint32 {
 	bank.hasLower = bank.hasLower || strings.ContainsFunc(id, isLowerASCII)
 	if !bank.hasLower {

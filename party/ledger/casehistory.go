@@ -6,14 +6,19 @@ import (
 	"strings"
 )
 
-// caseHistory summarizes one account's journal events, following the rules in docs/outcomes.md.
+// caseHistory summarizes one account's events in the labels file, following the rules in
+// docs/outcomes.md. A clearance is an event that marks the account as [Cleared].
 type caseHistory struct {
 	reports     []Event    // reports not withdrawn, at most one per month, sorted by date
 	clearing    Event      // latest clearance; reset by a subsequent report if either is undated
 	other       Event      // latest event that is neither a report nor a clearance
 	withdrawals []conflict // reports withdrawn by a clearance
-	conflicts   []conflict // reports still in force despite a later clearance line (same month, or undated report)
-	overruled   []conflict // clearances that would withdraw a report if the file were not an export
+	// conflicts holds reports that stay in force although a later line has a dated clearance. Each
+	// report is undated or in the same month as the clearance.
+	conflicts []conflict
+	// overruled holds reports that a clearance could have withdrawn if the order of the lines were
+	// meaningful; see [Event.Unordered].
+	overruled []conflict
 }
 
 // conflict pairs a report with a clearance of the same account.
@@ -21,11 +26,12 @@ type conflict struct{ report, clearing *Event }
 
 func (e Event) month() month { return month(e.Date / 100) }
 
-// supersedes reports whether e replaces above, an event on an earlier line.
+// supersedes reports whether e replaces the given event, which comes from an earlier line.
 func (e Event) supersedes(above Event) bool { return !e.Dated() || e.Date >= above.Date }
 
-// newCaseHistory summarizes one account's events, whose indices are in own. If all come from a case
-// system's export, it sorts own with the reports last, so that no report is withdrawn.
+// newCaseHistory summarizes one account's events, given their indices in events. If all are
+// [Event.Unordered], it sorts the indices in place so that reports follow clearances, and no report
+// is withdrawn.
 func newCaseHistory(events []Event, own []uint32) caseHistory {
 	if len(own) == 1 || slices.ContainsFunc(own, func(i uint32) bool { return !events[i].Unordered }) {
 		return replay(events, own)
@@ -39,7 +45,7 @@ func newCaseHistory(events []Event, own []uint32) caseHistory {
 	return h
 }
 
-// compareRows orders events by their content alone. [Cleared] sorts before [Reported].
+// compareRows orders events by content, ignoring line numbers. [Cleared] sorts before [Reported].
 func compareRows(a, b *Event) int {
 	if order := cmp.Or(strings.Compare(a.Meaning, b.Meaning), cmp.Compare(a.Date, b.Date)); order != 0 {
 		return order
@@ -55,11 +61,12 @@ func (e Event) lastDay() Date {
 	return e.Date
 }
 
-// replay builds a caseHistory by applying the events indexed by own, in order.
+// replay builds a caseHistory by applying the events at the given indices, in order.
 func replay(events []Event, own []uint32) (h caseHistory) {
 	reports := make(map[Date]*Event)
 	withdraw := func(date Date, clearing *Event) {
-		if report := reports[date]; report != nil && clearing.Line > 0 { // Line is 0 if no longer in the file
+		// A clearance has Line 0 if it is no longer in the labels file.
+		if report := reports[date]; report != nil && clearing.Line > 0 {
 			h.withdrawals = append(h.withdrawals, conflict{report, clearing})
 		}
 		delete(reports, date)
@@ -117,8 +124,8 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 	return h
 }
 
-// status returns the event that determines the account's status in the month covered (0 if
-// unknown).
+// status returns the event that determines the account's status in the given month. Pass 0 if the
+// month is unknown.
 func (h caseHistory) status(covered month) Event {
 	own := slices.IndexFunc(h.reports, func(e Event) bool { return e.Dated() && e.month() == covered })
 	last := len(h.reports) - 1

@@ -25,9 +25,9 @@ type link struct {
 // graph holds the entries of a compact ledger by column, without padding or pointers. It is
 // immutable, and copies of a ledger share its columns.
 type graph struct {
-	edges   int         // number of edges; the remaining entries are the margin
+	edges   int         // number of edges; the entries after them correspond to Ledger.Margin
 	pairs   [][2]uint32 // source and destination numbers; see Ledger.Numbers
-	amounts []uint64    // in ten-thousandths, or isLarge plus an index in large
+	amounts []uint64    // amount in ten-thousandths, or isLarge+i if the amount is in large[i]
 	large   []fixed.Amount
 	periods []uint16
 	leftOut []bool
@@ -79,7 +79,7 @@ func (g *graph) links() (edges, margin []link) {
 	return all[:g.edges], all[g.edges:]
 }
 
-// directory holds a sorted list of endpoints in a few allocations.
+// directory stores a sorted list of endpoints compactly, with all ids in one string.
 type directory struct {
 	ids     string
 	offsets []int    // the id of endpoint i is ids[offsets[i]:offsets[i+1]]
@@ -119,7 +119,8 @@ func (l *Ledger) Len() int {
 	return len(l.Edges)
 }
 
-// Entries returns the number of entries: the edges, followed by the margin.
+// Entries returns the number of entries. A ledger's entries are its edges, followed by its margin
+// (see [Ledger.Margin]).
 func (l *Ledger) Entries() int {
 	if l.graph != nil {
 		return len(l.graph.pairs)

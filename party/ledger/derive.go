@@ -29,8 +29,8 @@ func (l *Ledger) Without(edges []int) *Ledger {
 	return &copied
 }
 
-// AtLeast returns a copy of l with [Rules.MinAmount] raised to amount. Margin entries have no
-// amounts and are unaffected.
+// AtLeast returns a copy of l with [Rules.MinAmount] set to amount, and smaller edges between
+// accounts marked LeftOut. Margin entries have no amounts and are unaffected.
 func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	c := l.Compact()
 	edges, margin := c.graph.links()
@@ -41,8 +41,9 @@ func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	return c.inForm(l.graph != nil)
 }
 
-// leaveOutSmall excludes edges between accounts that are below [Rules.MinAmount], and returns how
-// many it excluded. outside is the zero endpoint's number.
+// leaveOutSmall marks edges between two accounts as left out if their amount is below
+// [Rules.MinAmount], and returns how many it newly marked. The outside argument is the endpoint
+// number that represents non-member banks.
 func (r Rules) leaveOutSmall(edges []link, outside uint32) (count int) {
 	for i, k := range edges {
 		if k.amount.Compare(r.MinAmount) < 0 && !k.leftOut && k.source != outside && k.source != k.destination {

@@ -11,8 +11,8 @@ import (
 	"riskprop/party/parallel"
 )
 
-// cachedDigest caches a compact ledger's digest. It is valid only for owner, because copies of the
-// ledger may have been modified.
+// cachedDigest caches a compact ledger's digest. It is valid only for the ledger that owner points
+// to, because copies share the cache but may have been modified.
 type cachedDigest struct {
 	owner *Ledger
 	once  sync.Once
@@ -49,7 +49,8 @@ func (l *Ledger) digest() [32]byte {
 	return [32]byte(h.Sum(nil))
 }
 
-// hashList hashes the length of a list and its elements, which it encodes concurrently.
+// hashList writes n to h, followed by the encodings of elements 0 to n-1. It calls encode
+// concurrently.
 func hashList(h hash.Hash, n int, encode func(b []byte, i int) []byte) {
 	const piece, ahead = 1024, 8
 	h.Write(binary.BigEndian.AppendUint64(nil, uint64(n)))

@@ -1,6 +1,7 @@
 package ledger
 
-// addEdge is the sink that collects the rows needed for scoring in r.rows.
+// addEdge appends the transaction w to r.rows if scoring or matching needs it, and updates the
+// ledger's Counts.
 func (r *reader) addEdge(t *Table, w *row) {
 	rules, counts := &r.ledger.Rules, &r.ledger.Counts
 	switch {
@@ -21,7 +22,9 @@ func (r *reader) addEdge(t *Table, w *row) {
 	switch {
 	case w.form == funds && !rules.OwnFunds:
 		return
-	case k.leftOut && k.source == k.destination: // keeping this row would also exclude the account's own funds
+	// Own funds are also an edge from the account to itself. Merging this excluded row into that
+	// edge could exclude them too.
+	case k.leftOut && k.source == k.destination:
 		return
 	case !w.source.member:
 		counts.FromOutside++

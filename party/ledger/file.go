@@ -24,7 +24,8 @@ type Input interface {
 	Open() (name string, content *io.SectionReader)
 }
 
-// Files are the input files of a bank. Margin may be nil, and is read only with [Rules.Reconcile].
+// Files are the input files of a bank. Margin may be nil, and is ignored unless [Rules.Reconcile]
+// is set.
 type Files struct{ Accounts, Transactions, Margin Input }
 
 // startOf returns up to size bytes from the start of f. Errors are ignored because they recur on

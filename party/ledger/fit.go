@@ -21,7 +21,8 @@ func (m month) name() string {
 	return m.String()
 }
 
-// Month returns the month of the transactions, as in 2026-11, or "" if they have no dates.
+// Month returns the month of the transactions, such as 2026-11, or "" if too few have valid dates.
+// See [Ledger.CheckMonth] for how it is chosen.
 func (l *Ledger) Month() string { return l.month().name() }
 
 // monthOf returns the month of a date in ISO form.
@@ -35,10 +36,10 @@ func parseMonth(text string) month {
 	return monthOf(text + "-01")
 }
 
-// CheckMonth returns an error if covers names a month, such as 2026-11, and the transactions belong
-// to another. Their month is the latest one with more than half as many rows as the busiest, so
-// earlier months and a few stray rows do not matter. The check passes if there are no dates, or too
-// few readable ones; see [Ledger.SessionWarnings].
+// CheckMonth returns an error if its argument names a month, such as 2026-11, and the transactions
+// belong to a different one. The transactions' month is the latest that has more than half as many
+// rows as the busiest month, so earlier months and a few stray rows do not matter. The check passes
+// if there are no dates, or too few valid ones; see [Ledger.SessionWarnings].
 func (l *Ledger) CheckMonth(covers string) error {
 	found := l.month()
 	wanted := parseMonth(covers)
@@ -63,8 +64,9 @@ func (l *Ledger) month() month {
 	return found
 }
 
-// SessionWarnings returns warnings about data that may not match the ledger's rules or the month
-// named by covers. With Reconcile, it also flags ids formatted as numbers, such as 4100123.0.
+// SessionWarnings returns warnings about using l in a session for the given month. It warns about
+// unreadable dates and a minimum amount that excludes most edges. With [Rules.Reconcile], it also
+// warns about ids formatted as numbers, such as 4100123.0.
 func (l *Ledger) SessionWarnings(covers string) []string {
 	list := slices.Clone(l.idWarnings)
 	if rows := l.months[0]; rows > 0 && parseMonth(covers) != 0 {

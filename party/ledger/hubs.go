@@ -15,8 +15,9 @@ type Hubs struct {
 	limit uint32
 }
 
-// Factor returns the multiplier for an account's neighbourhood risk g: √(limit/k) for a hub with k
-// counterparties, and otherwise 1. The result is bit-identical on every processor.
+// Factor returns the multiplier that reduces the risk that a hub receives from its neighbours. It
+// is √(HubLimit/k) for a hub with k counterparties, and 1 for any other account. The result is
+// bit-identical on every processor.
 func (h Hubs) Factor(account int) float64 {
 	if k, isHub := h.Counterparties[account]; isHub {
 		return math.Sqrt(float64(h.limit) / float64(k))
@@ -24,14 +25,14 @@ func (h Hubs) Factor(account int) float64 {
 	return 1
 }
 
-// Damp returns an account's neighbourhood risk g: its propagated value multiplied by [Hubs.Factor].
+// Damp multiplies an account's propagated value by [Hubs.Factor], giving its neighbourhood risk.
 func (h Hubs) Damp(account int, value float64) float64 {
 	return float64(h.Factor(account) * value) // the conversion prevents a fused multiply-add
 }
 
-// Hubs finds the accounts with more counterparties than [Rules.HubLimit]. It counts distinct other
-// accounts, ignoring edges marked LeftOut. If the ledger has been matched, call [Ledger.Without]
-// first.
+// Hubs finds the accounts with more distinct counterparties than [Rules.HubLimit], ignoring edges
+// marked LeftOut. It finds none if the limit is 0 or [Rules.Neighbourhood] is false. To ignore
+// edges dropped in matching with other banks, call [Ledger.Without] first.
 func (l *Ledger) Hubs() Hubs {
 	if l.Rules.HubLimit == 0 || !l.Rules.Neighbourhood {
 		return Hubs{}

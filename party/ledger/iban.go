@@ -30,8 +30,8 @@ func NormalizeID(id string) string {
 	return compactIBAN(id)
 }
 
-// mayChange is a fast check for NormalizeID. It returns false for ids that do not start like an
-// IBAN or are already in electronic form.
+// mayChange cheaply reports whether NormalizeID might change id. It rules out most ids that do not
+// start like an IBAN or already consist of upper-case letters and digits.
 func mayChange(id string) bool {
 	if strings.EqualFold(id[:4], "IBAN") {
 		return true

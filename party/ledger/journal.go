@@ -34,16 +34,16 @@ type JournalFormat struct {
 	// listing known launderers. Labels that are not outcomes then do not mark a launderer.
 	OutcomesOnly bool
 
-	// EveryLine treats negative labels such as 0 or "no" as unknown words, so that they also
-	// produce events.
+	// EveryLine makes lines with a negative label, such as 0 or "no", produce events of unknown
+	// meaning. By default, such lines are skipped.
 	EveryLine bool
 
 	// Dates, if non-nil, receives the date column's distinct values and returns a parser for them.
 	Dates func(values []string) DateParser
 }
 
-// DateParser parses text into the number YYYYMMDD, with day 0 if text gives only a month. It also
-// returns the layout if that was inferred.
+// DateParser parses text into the number YYYYMMDD, with day 0 if text gives only a month. If the
+// parser had to infer the date format, the second result names that format.
 type DateParser func(text string) (day uint32, inferred string, err error)
 
 // FoldWord normalizes a label's case and white space for comparison.
@@ -75,7 +75,7 @@ func (f JournalFormat) meaning(word string) string {
 	return unknown
 }
 
-// Event is a line of a journal.
+// Event is a parsed line of a labels file; see [Journal].
 type Event struct {
 	ID      string `json:"id"`
 	Word    string `json:"word"`
@@ -83,7 +83,7 @@ type Event struct {
 	Date    Date   `json:"date,omitempty"`
 	NoDay   bool   `json:"no_day,omitempty"` // only a month was given; Date is the 15th of that month
 
-	// Unordered marks a row from a case system's export, where row order has no meaning.
+	// Unordered marks a row exported from a case management system, where row order has no meaning.
 	Unordered bool `json:"unordered,omitempty"`
 
 	Line int `json:"-"`
@@ -96,7 +96,7 @@ const BadDate Date = 1
 // Dated reports whether e has a valid date.
 func (e Event) Dated() bool { return e.Date > BadDate }
 
-// Journal is a file of labels, with any number of lines for an account.
+// Journal is a parsed labels file. An account may appear on any number of lines.
 type Journal struct {
 	Name     string
 	Format   JournalFormat
@@ -118,7 +118,8 @@ const (
 	journalDate
 )
 
-// ReadJournal parses a labels file, skipping invalid lines. [Journal.Err] reports any errors.
+// ReadJournal parses a labels file, skipping invalid lines. Check [Journal.Err] and
+// [Journal.DateErr] for errors.
 func ReadJournal(f File, format JournalFormat) *Journal {
 	j := &Journal{Name: f.Name, Format: format, words: make(map[string]map[string]int)}
 	f.Data = withoutFooter(f.Data)
@@ -164,8 +165,9 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 	return j
 }
 
-// isExport reports whether the file is a case system's export rather than manually maintained. It
-// ignores the data rows, so adding a row never changes how the others are read.
+// isExport reports whether the file appears to be exported from a case management system rather
+// than maintained by hand. It decides from the column names, so adding a row never changes how the
+// other rows are read.
 func (j *Journal) isExport(t *Table) bool {
 	alertColumn := regexp.MustCompile(`^(alert|scenario|rule)(id|no|nr|number|name)?$`)
 	namesAlert := func(name string) bool { return alertColumn.MatchString(tabular.Fold(name)) }
@@ -328,5 +330,5 @@ func (j *Journal) addDates(t *Table, texts []string) {
 	}
 }
 
-// Unknown returns the number of lines for each word that has no known meaning.
+// Unknown returns the number of lines for each unrecognized label.
 func (j *Journal) Unknown() map[string]int { return j.words[unknown] }

@@ -10,7 +10,7 @@ import (
 // a new file with the columns id, label and date.
 type JournalLayout struct {
 	Text   bool // the file exists and is delimited text with a header
-	Export bool // the file is a case system's export; see [Event.Unordered]
+	Export bool // the file comes from a case management system; see [Event.Unordered]
 
 	unterminated bool // the last line has no line break
 	delimiter    rune
