@@ -5,9 +5,10 @@ import (
 	"riskprop/schema"
 )
 
-// replayer simulates a member by replaying its records from an earlier run. It writes each record
-// once the previous round is fully on the new log. Records that follow the member's head within a
-// round are withheld parts, so they also wait for all of that round's heads.
+// replayer simulates a member by copying its records from an earlier run's log to a new log. It
+// writes each record once the previous round is complete on the new log. If a record follows the
+// member's head within a round, the replayer also waits for all heads of that round, as the
+// protocol requires for withheld parts.
 type replayer struct {
 	from, to *Log
 	subjects []string          // subjects still to replay, in order

@@ -8,12 +8,14 @@ import (
 	"strings"
 )
 
-// Twins runs two copies of every party in a random order derived from seed. Both copies' results
-// must match the reference, and so must the log, apart from order and votes.
+// Twins runs two copies of every member, interleaved in a random order derived from seed. It
+// returns an error if any result differs from the reference, or if the log differs other than in
+// its votes and the order of its records.
 func (ref *Reference) Twins(seed uint64) error { return ref.schedule(seed, 2, 0) }
 
 // Schedule runs the session in a random order derived from seed, with delays, slow parties and up
-// to three crashes. The log must match the reference, apart from order and votes.
+// to three crashes. It returns an error if the results or the log differ from the reference,
+// ignoring votes and the order of records.
 func (ref *Reference) Schedule(seed uint64) error { return ref.schedule(seed, 1, 3) }
 
 func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
@@ -52,7 +54,8 @@ func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
 	return nil
 }
 
-// member returns the member that reader i runs, given the number of copies, or -1 for the auditor.
+// member returns the roster index of the member that reader i runs, or -1 if the reader is the
+// auditor. The copies argument is the number of readers per member.
 func (s Session) member(i, copies int) int {
 	if i == copies*s.Roster.Len() {
 		return -1
@@ -60,8 +63,9 @@ func (s Session) member(i, copies int) int {
 	return i % s.Roster.Len()
 }
 
-// Try calls run with each regression seed that cases lists for rule (see [Cases]), then with each
-// seed in fresh. If a seed fails, the error explains how to save it as a regression case.
+// Try calls run with each regression seed for the named rule, and then with each seed in fresh. The
+// cases argument holds the regression seed file; see [Cases]. If a seed fails, the error explains
+// how to add it to that file.
 func Try(cases []byte, rule string, fresh []uint64, run func(seed uint64) error) error {
 	kept, err := Cases(cases, rule)
 	if err != nil {
@@ -113,8 +117,8 @@ func Cases(file []byte, rule string) ([]uint64, error) {
 //go:embed seeds.csv
 var regressionSeeds []byte
 
-// TryKept calls [Try] with the regression seeds in seeds.csv and count new seeds from draw, or
-// fewer under the race detector.
+// TryKept calls [Try] with the regression seeds in seeds.csv and with new seeds obtained by calling
+// draw. The number of new seeds is count divided by [Stride].
 func TryKept(rule string, count int, draw func() uint64, run func(seed uint64) error) error {
 	fresh := make([]uint64, count/Stride)
 	for i := range fresh {

@@ -37,7 +37,7 @@ type Reference struct {
 	session Session
 }
 
-// ErrDiffers is wrapped when a run's log or result differs from the reference.
+// ErrDiffers indicates that a run's log or result differs from the reference.
 var ErrDiffers = errors.New("differs from the undisturbed session")
 
 // errCrash is injected into a reader to simulate a process crash.
@@ -102,8 +102,8 @@ func (ref *Reference) checkLog(log *Log, ordered bool) error {
 	return nil
 }
 
-// checkResult returns an error unless m has finished with member's reference result. A member of -1
-// means the auditor.
+// checkResult returns an error unless m has finished with the result that the given member had in
+// the reference run. A member of -1 means the auditor.
 func (ref *Reference) checkResult(member int, m *party.Machine) error {
 	if member < 0 {
 		member = len(ref.Results) - 1

@@ -53,8 +53,8 @@ func shuffle(random *random, readers []*Reader, restart func(int) (*Reader, erro
 	return nil
 }
 
-// weightedIndices lists the index of every reader 1, 4 or 16 times. A reader that is listed more
-// often gets more steps.
+// weightedIndices returns a list in which each reader's index appears 1, 4 or 16 times, chosen at
+// random. Drawing from this list makes some readers run more often than others.
 func weightedIndices(random *random, readers int) []int {
 	var indices []int
 	for i := range readers {

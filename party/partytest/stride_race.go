@@ -2,5 +2,6 @@
 
 package partytest
 
-// Stride is 11 under the race detector; see stride.go.
+// Stride is the interval at which tests sample crash points and seeds. It is larger under the race
+// detector, which is slow; see stride.go.
 const Stride = 11

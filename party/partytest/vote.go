@@ -33,7 +33,8 @@ func (r *Vote) Plan() party.Plan {
 	return party.Ended{}.Plan()
 }
 
-// Send broadcasts four bytes.
+// Send broadcasts the sender's roster index as four bytes. It sends nothing in the confirmation
+// round.
 func (r *Vote) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		if r.step <= r.Before+r.Again {

@@ -9,9 +9,9 @@ import (
 	"riskprop/schema"
 )
 
-// keepAlerts selects the bank's alerts from values, the propagated values of its accounts. Alerts
-// keep their joint scores, and all other accounts get their local scores. Ties go to the first
-// account, whereas the protocol breaks them at random.
+// keepAlerts selects the bank's alerts, given the propagated value of each account. Alerts keep
+// their joint scores in r.Scores, and all other accounts get their local scores. Ties go to the
+// lower account index, whereas the encrypted protocol breaks them at random.
 func (r *Result) keepAlerts(l *ledger.Ledger, values []float64, o Options) {
 	numbers := make([]uint64, len(l.Accounts))
 	for i, a := range l.Accounts {

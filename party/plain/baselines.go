@@ -6,21 +6,25 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Baselines holds the values that a bank computes from its own data, indexed by account, before
-// [ledger.Hubs.Damp] and [ledger.Rules.Score] are applied. Risk that leaves the bank and returns is
-// included only in Alone, and only with the neighbourhood method.
+// Baselines holds the propagated values that a bank can compute from its own data, indexed by
+// account. [ledger.Hubs.Damp] and [ledger.Rules.Score] have not been applied to them. Alone and
+// Inside differ only with the neighbourhood method, where Alone includes risk that leaves the bank
+// and returns.
 type Baselines struct {
 	Self          []float64 // value without contributions from other accounts
 	Inside, Alone []float64 // values on the [Inside] and [Alone] networks
-	Sends         []float64 // first iteration (q + Uq) on the Inside network; neighbourhood method only
+	// Sends holds the values on the [Inside] network after the first iteration (q + Uq in the
+	// package comment). It is nil unless the neighbourhood method is used.
+	Sends []float64
 }
 
-// BaselinesOf computes the baselines of l. It reuses one network, muting or removing arcs between
-// runs.
+// BaselinesOf computes the baselines of l. It builds the network once and modifies its arcs between
+// propagations.
 func BaselinesOf(l *ledger.Ledger, o Options) (b Baselines) {
 	n, own := Alone(l, nil), int32(len(l.Accounts))
 	b.Alone = slices.Clone(n.finalValues(o)[:own])
-	// Scores are linear, so muting the other payers isolates an account's own contribution.
+	// Propagation is linear, so treating the scores of all other payers as 0 isolates an account's
+	// own contribution.
 	if !l.Rules.Neighbourhood {
 		n.mute(func(a arc) bool { return a.source != a.destination })
 		b.Self, b.Inside = n.finalValues(o), b.Alone
@@ -36,7 +40,8 @@ func BaselinesOf(l *ledger.Ledger, o Options) (b Baselines) {
 	return b
 }
 
-// mute makes the arcs selected by muted carry a score of 0. They keep their weights.
+// mute makes every arc for which muted returns true carry a score of 0. The arcs keep their
+// weights.
 func (n *Network) mute(muted func(arc) bool) {
 	for _, arcs := range n.periods {
 		for i, a := range arcs {

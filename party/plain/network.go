@@ -14,8 +14,8 @@ import (
 type Network struct {
 	ledgers []*ledger.Ledger
 	rules   ledger.Rules
-	initial []float64 // initial scores in ledger order, followed by accounts that are in no ledger
-	banks   []int32   // ledger index of each account; nil in a bank's local network
+	initial []float64 // initial score of each account, ledger by ledger; accounts in no ledger come last
+	banks   []int32   // index in ledgers of each account's bank; nil unless built by Join
 	periods [][]arc
 	dropped [][]int // Result.Dropped for each ledger
 	matched []ledger.Matching
@@ -76,16 +76,18 @@ func Join(ledgers []*ledger.Ledger) *Network {
 	return n
 }
 
-// Alone returns the network built from l only, which is the bank's local baseline. Accounts at
-// other banks start with a score of 0, but with the neighbourhood method they relay the scores of
-// the bank's own accounts. If muted is not nil, edges for which it returns true carry a score of 0.
-// It is called concurrently.
+// Alone returns the network that a bank can build from its own ledger l. Accounts at other banks
+// start with a score of 0, but with the neighbourhood method they relay the scores of the bank's
+// own accounts.
+//
+// If muted is not nil, edges for which it returns true carry a score of 0. The muted function must
+// be safe for concurrent use.
 func Alone(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network {
 	return local(l, muted, l.Rules.Neighbourhood)
 }
 
-// Inside is like [Alone], but no score passes through another bank. It gives the part of a joint
-// value that has never left the bank.
+// Inside is like [Alone], but accounts at other banks do not relay scores. Propagating on this
+// network therefore measures only the risk that has never left the bank.
 func Inside(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network { return local(l, muted, false) }
 
 func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *Network {
@@ -105,8 +107,9 @@ func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *
 	return n
 }
 
-// localArcs calls add for each arc of edge whose destination is in the network. It is equivalent to
-// [ledger.Ledger.Arcs] with [ledger.Ledger.Unmatched], but uses account indexes instead of names.
+// localArcs calls add for each arc of the given edge, skipping arcs whose destination is not in the
+// network. It is equivalent to [ledger.Ledger.Arcs] with [ledger.Ledger.Unmatched], but uses
+// account indexes instead of names.
 func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) bool, add func(arc)) {
 	from, to := l.Numbers(edge)
 	amount, included := l.Amount(edge)
@@ -135,8 +138,8 @@ func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) 
 	}
 }
 
-// add adds the arcs of l under matching m to the network. resolve returns each arc's account
-// indexes and whether to include it.
+// add adds the arcs of l to the network, given the matching result m. For each arc, it calls
+// resolve to get the indexes of the endpoints and whether to include the arc.
 func (n *Network) add(l *ledger.Ledger, m ledger.Matching, resolve func(ledger.Arc) (from, to int, included bool)) {
 	for period := range l.Periods() {
 		first, end := l.Period(period)

@@ -8,7 +8,7 @@
 //	new(a) = (1-δ)·old(a) + δ · Σ amount·old(source) / Σ amount      over a's income in the period
 //	new(a) = (1-δ)·old(a)                                            where a has no income
 //
-// If [ledger.Rules] enables own funds, an account without income keeps its score instead.
+// If [ledger.Rules.OwnFunds] is set, an account without income keeps its score instead.
 //
 // Scores carry over from one period to the next, while the sequence of δ values restarts.
 //
@@ -42,9 +42,9 @@ type Result struct {
 	Dropped  []int          // ascending ledger indexes of the incoming edges removed by matching
 	Matching ledger.Matching
 
-	// Ranges holds the bounds that alert selection reveals to the bank on each account's alert
-	// value, in units of 2^-[ladder.Fraction]; see [ledger.Rules.AlertScale]. It is nil unless
-	// Options.AlertShare is set.
+	// Ranges holds, for each account, the interval in which the bank knows its alert value to lie
+	// after alert selection. The unit is 2^-[ladder.Fraction]; see [ledger.Rules.AlertScale] for
+	// alert values. Ranges is nil unless Options.AlertShare is set.
 	Ranges []ladder.Range
 }
 
@@ -65,8 +65,9 @@ type Options struct {
 	Seed      uint64  // seed of the noise generator
 	OpenShare float64 // fraction of each bank's accounts that get a joint score, or 0 for all; see [Select]
 
-	// AlertShare is the fraction of each bank's accounts that can get a joint score as alerts, as
-	// in protocol version 6. Zero means all. It must not be combined with Noise or OpenShare.
+	// AlertShare limits the release of joint scores to each bank's highest-ranked accounts (its
+	// alerts), as in protocol 6. It is the maximum fraction of accounts, or 0 for no limit. It must
+	// not be combined with Noise or OpenShare.
 	AlertShare float64
 }
 
@@ -83,7 +84,7 @@ func (n *Network) Run(o Options) []Result {
 		r := Result{Bank: l.Bank, Dropped: n.dropped[i], Matching: n.matched[i]}
 		r.Scores = slices.Grow(r.Scores, len(l.Accounts))
 		matched := l.Without(r.Dropped)
-		if n.banks != nil { // a local network's initial scores already include the private parts
+		if n.banks != nil { // only networks built by Join omit the private parts of the initial scores
 			for j, private := range Private(matched, o) {
 				values[j] += private
 			}
@@ -131,9 +132,9 @@ func Closed(l *ledger.Ledger, o Options) []ledger.Score {
 	return scores
 }
 
-// Select returns the ascending indexes of the count accounts with the highest local scores under
-// the neighbourhood method. Ties go to the lower index. It also returns every account's local
-// score; see [Closed].
+// Select chooses up to count accounts with the highest local scores under the neighbourhood method,
+// and returns their indexes in ascending order. Ties go to the lower index. It also returns every
+// account's local score; see [Closed].
 func Select(l *ledger.Ledger, count int) (opened []int, closed []ledger.Score) {
 	closed = Closed(l, Options{})
 	opened = make([]int, len(closed))

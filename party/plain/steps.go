@@ -17,8 +17,8 @@ func (n *Network) Steps(delta []float64, periods int) iter.Seq[[]float64] {
 
 // Values yields the values of all accounts, in ledger order, after each iteration. The final values
 // correspond to those that the banks decrypt, before adding [Private] and applying
-// [ledger.Rules.Score]. The neighbourhood method yields q + Uq and then g. Each iteration
-// overwrites the yielded slice.
+// [ledger.Rules.Score]. The neighbourhood method has two iterations, which yield q + Uq and g as
+// defined in the package comment. Each iteration overwrites the yielded slice.
 func (n *Network) Values(o Options) iter.Seq[[]float64] {
 	return func(yield func([]float64) bool) {
 		s := newState(n, o)
@@ -46,8 +46,9 @@ type state struct {
 
 	sigma  float64
 	random io.Reader
-	// Per-account noise. common is drawn once and shared by all iterations; noise is the total for
-	// the current iteration.
+	// An account's noise is the sum of two samples: one drawn at the start, and one drawn in each
+	// iteration. common holds the first sample, and noise holds the current sum, scaled like
+	// values.
 	common, noise []float64
 }
 
@@ -68,7 +69,8 @@ func newState(n *Network, o Options) *state {
 	return s
 }
 
-// draw returns noise with the distribution that the protocol uses.
+// draw returns an approximately normal noise sample with standard deviation s.sigma. As in the
+// encrypted protocol, it sums 12 uniform values.
 func (s *state) draw() float64 {
 	var uniform [12 * 4]byte
 	if _, err := io.ReadFull(s.random, uniform[:]); err != nil {
@@ -81,9 +83,9 @@ func (s *state) draw() float64 {
 	return s.sigma * x
 }
 
-// neighbourhood runs the two iterations of the neighbourhood method. It divides each value by the
-// square root of the account's weighted degree, which turns applying U into the weighted mean that
-// step computes.
+// neighbourhood runs the two iterations of the neighbourhood method. It first divides each value by
+// the square root of the account's weighted degree. On that scale, multiplying by the normalized
+// weight matrix U is the same as taking the weighted mean that s.step computes.
 func (s *state) neighbourhood(yield func([]float64) bool) {
 	s.roots = make([]float64, len(s.values))
 	for _, e := range s.arcs(0) {
@@ -108,8 +110,8 @@ func (s *state) neighbourhood(yield func([]float64) bool) {
 	}
 }
 
-// scaled converts x to the scale of s.values: with the neighbourhood method, it divides x by the
-// square root of account's weighted degree.
+// scaled converts x to the scale of s.values. With the neighbourhood method, it divides x by the
+// square root of the account's weighted degree; otherwise it returns x.
 func (s *state) scaled(account int, x float64) float64 {
 	switch {
 	case s.roots == nil:
@@ -120,8 +122,9 @@ func (s *state) scaled(account int, x float64) float64 {
 	return x / s.roots[account]
 }
 
-// step runs one iteration: new = keep·old + take·(the weighted mean of the sources). With own funds
-// it touches only accounts with income, so that sparse periods are cheap.
+// step runs one iteration: new = keep·old + take·(the weighted mean of the sources). If
+// s.rules.OwnFunds is set, it updates only accounts with income, so periods with few payments are
+// cheap.
 func (s *state) step(arcs []arc, keep, take float64) {
 	for a, common := range s.common {
 		s.noise[a] = s.scaled(a, common+s.draw())

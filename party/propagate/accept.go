@@ -10,10 +10,10 @@ import (
 	"riskprop/schema"
 )
 
-// accept is the round, from protocol 5 on, in which each member either aborts or accepts the
-// matching result by signing an empty head; see PROTOCOL.md, section 3.1. A mismatch is visible
-// only to the two banks concerned, so without this barrier the others would already be sending
-// scores.
+// accept is the round in which each member either accepts the result of transaction matching, by
+// signing an empty head, or aborts. It exists from protocol 5 on; see PROTOCOL.md, section 3.1. A
+// mismatch is visible only to the two banks concerned, so without this round the other banks would
+// start sending scores before learning of it.
 type accept struct{ *agreed }
 
 func (r *accept) Plan() party.Plan {

@@ -12,14 +12,15 @@ import (
 )
 
 // agree is the round in which every member broadcasts its manifest, its account count and a
-// commitment to its input; see PROTOCOL.md, section 3.1. Before protocol 6 it also includes the
-// match round.
+// commitment to its input; see PROTOCOL.md, section 3.1. Before protocol 6, transactions are also
+// matched in this round.
 //
-// Each party sends itself its input digest, hub limit and tags. After a restart it refuses to
-// continue with different input, and keeps the original hub limit.
+// Each party also sends itself its ledger digest, its [ledger.Rules.HubLimit] and the tags (keyed
+// hashes) of its transactions. After a restart, it uses this message to reject changed input and to
+// restore the original hub limit.
 type agree struct{ *setup }
 
-const maxAnnouncement = 16 << 10 // bytes
+const maxAnnouncement = 16 << 10 // maximum size of an encoded schema.Announcement, in bytes
 
 // ErrOtherData indicates that a party resumed a session after its input data changed. Errors that
 // wrap it also wrap [party.ErrInput].
@@ -91,7 +92,7 @@ func (r *agree) Verify(message party.Message, data []byte) error {
 	if message.To == message.From {
 		return nil
 	}
-	if message.To != party.Everybody { // tags; reached only if the caller bypasses the collector
+	if message.To != party.Everybody { // a peer's transaction tags, which normally go to the plan's collector instead
 		return r.checkTags([]tagPart{{tags: data}})
 	}
 	theirs, err := schema.Decode[schema.Announcement](data, maxAnnouncement)
@@ -137,9 +138,9 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 	return next.Next(in)
 }
 
-// checkCeilings returns a refusal if a member announced more accounts than its ceiling. The member
-// is not blamed: ceilings are not in the manifest, so it may have been given different ones, and a
-// replay may have none.
+// checkCeilings returns a [party.Refusal] if a member announced more accounts than its ceiling
+// allows. The error does not blame the member, because ceilings are not part of the agreed
+// manifest: the member may have been given different ceilings, and a replay may run without any.
 func (r *agree) checkCeilings(announced []int) error {
 	for member, name := range r.Roster.Names() {
 		if r.Ceilings != nil && announced[member] > r.Ceilings[name] {

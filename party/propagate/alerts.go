@@ -16,12 +16,13 @@ import (
 )
 
 // This file implements a bank's local steps when alert_share is set: converting its final values to
-// alert values, shuffling them and decoding its alerts. See PROTOCOL.md, section 4.3.
+// alert values (the numbers by which accounts are ranked), shuffling them and decoding its alerts.
+// See PROTOCOL.md, section 4.3.
 
 const (
 	factorBits = 40 // fractional bits of scale.factor
-	limitBits  = 20 // factor and base are capped at 2^limitBits to bound alert values
-	maskBits   = 84 // plaintext bits reserved for masking: 80 for security, 4 for up to 15 masks
+	limitBits  = 20 // scale.factor and scale.base represent at most 2^limitBits, which bounds alert values
+	maskBits   = 84 // plaintext bits reserved for masks: 80 for statistical security, 4 for summing up to 15 masks
 )
 
 // opensOnlyAlerts reports whether m sets alert_share.
@@ -34,8 +35,8 @@ func (s *setup) alertValueBits() int { return Rules(s.Manifest).AlertBits() + la
 // factor·y. The zero scale prevents an account from becoming an alert.
 type scale struct {
 	base   uint64  // in units of 2^-ladder.Fraction
-	factor uint64  // in units of 2^-factorBits; represents 1 for the flow method
-	slope  float64 // multiplier of the unscaled joint value: slope·joint = factor·y
+	factor uint64  // in units of 2^-factorBits; the flow method uses a factor of 1
+	slope  float64 // like factor, but applies to the joint value before agreed.scaled converts it to y
 }
 
 // scaleOf returns the alert value coefficients for one of this party's accounts.
@@ -55,7 +56,7 @@ func (a *agreed) scaleOf(account int) scale {
 }
 
 // addBases homomorphically adds each account's scale.base to v, producing alert values. Element i
-// of v belongs to position first+i.
+// of v belongs to the account at index first+i in the shuffled order.
 func (a *agreed) addBases(v *modular.Vector, first int) *modular.Vector {
 	bases := make([]*big.Int, v.Len())
 	for i := range bases {
@@ -76,8 +77,8 @@ func readSeed(stream io.Reader) (seed [32]byte) {
 	return seed
 }
 
-// shuffled returns a copy of a that packs this party's accounts in a uniformly random order derived
-// from seed.
+// shuffled returns a copy of the state in which this party's accounts are packed in a uniformly
+// random order derived from seed.
 func (a *agreed) shuffled(seed [32]byte) *agreed {
 	order, stream := make([]int, a.accounts()), sample.Stream(seed)
 	for account := range order {
@@ -90,8 +91,9 @@ func (a *agreed) shuffled(seed [32]byte) *agreed {
 	return &copied
 }
 
-// windows returns the window (the top alertValueBits bits) of each of the first count slots in
-// packed(0), packed(1), and so on. In an unmasked plaintext, the windows are the alert values.
+// windows extracts count numbers from the plaintexts packed(0), packed(1), and so on. Each
+// plaintext is divided into fixed-width slots, and each number is the top alertValueBits bits of
+// one slot. If the plaintexts are unmasked, these numbers are the alert values.
 func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 	numbers := make([]uint64, count)
 	bits := s.alertValueBits()
@@ -108,9 +110,10 @@ func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 	return numbers
 }
 
-// alertsOf returns the scores of all this party's accounts, where numbers[i] is the alert value at
-// descent.Chosen[i]. If a value is out of range or contradicts the opened comparison flags, the
-// error names the account's row.
+// alertsOf returns the scores of all this party's accounts: joint scores for the alerts, and local
+// scores for the rest. numbers[i] is the alert value at position descent.Chosen[i]. It returns an
+// error naming the account's row if a value is out of range or contradicts the comparisons that
+// selected it.
 func (a *agreed) alertsOf(descent ladder.Descent, numbers []uint64) ([]ledger.Score, error) {
 	out := slices.Clone(a.selection.closed)
 	for i, position := range descent.Chosen {

@@ -5,17 +5,17 @@ import (
 	"riskprop/party"
 )
 
-// sourceCollector collects the ciphertexts of a scores round. It stores each directly at its source
-// index (see flows), so that the next step needs no second copy.
+// sourceCollector collects the ciphertexts of a scores round. It stores them in the order in which
+// the next update indexes them (see the flows type), which avoids a second copy.
 type sourceCollector struct {
 	*setup
 	first   []int           // index in sources of each member's first ciphertext
 	count   []int           // number of ciphertexts to store from each member
-	sources *modular.Buffer // this party's scores (omitted in step 0), then the peers' scores
+	sources *modular.Buffer // this party's scores (omitted in the first iteration), then the peers' scores
 }
 
-// newSourceCollector allocates a collector for receive[i] scores from each peer i, plus this
-// party's own. In step 0 its own are omitted, because it has them in plaintext.
+// newSourceCollector allocates a collector for this party's scores and receive[i] scores from each
+// peer i. If step is 0, this party's scores are omitted, because it still has them in plaintext.
 func newSourceCollector(s *setup, step int, receive []int) *sourceCollector {
 	c := &sourceCollector{setup: s, first: make([]int, s.n), count: make([]int, s.n)}
 	if step > 0 {
@@ -45,9 +45,9 @@ func (c *sourceCollector) Add(message party.Message, first int, data []byte) err
 	return nil
 }
 
-// checkedSources returns the collected ciphertexts after checking that the peers' are units
-// (invertible modulo N²). This party's own are products of units and need no check. All parts must
-// have been added.
+// checkedSources returns the collected ciphertexts after checking that those sent by peers are
+// invertible modulo N². This party's ciphertexts are products of invertible values and need no
+// check. The caller must first have passed every message part to Add.
 func (c *sourceCollector) checkedSources() (*modular.Vector, error) {
 	sources := c.sources.Vector()
 	for member, first := range c.first {

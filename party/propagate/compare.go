@@ -9,19 +9,21 @@ import (
 	"riskprop/party"
 )
 
-// alertState is the state shared by the rounds that select alerts, from deal to release. Their
-// secret-shared vectors concatenate all owners' positions in roster order.
+// alertState is the state shared by the rounds that select alerts, from the deal round to the
+// release round. Their secret-shared vectors have one element per account, grouped by bank (the
+// owner) in roster order. An account's index in its owner's shuffled order is called its position.
 type alertState struct {
 	*agreed
 	sharing ladder.Sharing
-	starts  []int    // owner i occupies bytes starts[i]:starts[i+1] of each bit plane
-	masked  []uint64 // this party's masked alert values, by position; nil for an auditor
+	starts  []int    // member i's accounts occupy bytes starts[i]:starts[i+1] of each ladder.Vector plane
+	masked  []uint64 // this party's masked alert values, in shuffled order; nil for an auditor
 }
 
-// size returns the number of bytes that owner's positions occupy in a bit plane.
+// size returns the number of bytes that the given owner's accounts occupy in each bit plane of a
+// [ladder.Vector].
 func (c *alertState) size(owner int) int { return c.starts[owner+1] - c.starts[owner] }
 
-// ownerSlice returns the section of v that holds owner's positions.
+// ownerSlice returns the section of v that belongs to the given owner's accounts.
 func (c *alertState) ownerSlice(owner int, v ladder.Vector) ladder.Vector {
 	return v.Slice(c.starts[owner], c.starts[owner+1])
 }
@@ -51,9 +53,10 @@ func (c *alertState) share(s *party.Secrets, secret ladder.Vector, yield func(pa
 // Verify accepts any data, because every byte string of the planned length is a valid share.
 func (c *alertState) Verify(party.Message, []byte) error { return nil }
 
-// deal is the round that secret-shares, bit by bit, the t+1 terms that sum to each alert value; see
-// PROTOCOL.md, section 4.5. The owner shares term 0, the masked value. Its j-th helper shares term
-// j, the negation of the corresponding bits of its mask.
+// deal is the round that secret-shares, bit by bit, the t+1 terms that sum to each alert value,
+// where t is the key's threshold; see PROTOCOL.md, section 4.5. The bank that owns the account
+// shares term 0, the masked value. The j-th of the t members that masked the value shares term j,
+// the negation of its own mask for that value.
 type deal struct {
 	*alertState
 	transcript [32]byte // transcript hash before the mask round, used to rederive the masks
@@ -72,7 +75,8 @@ func newDeal(masks *decryption, plaintexts []*big.Int) *deal {
 	return &deal{c, masks.transcript}
 }
 
-// termsSize returns the combined size, in bytes per bit plane, of dealer's terms 0 to terms-1.
+// termsSize returns the combined size, in bytes per bit plane, of the first few terms that dealer
+// shares in this round. The terms argument specifies how many.
 func (r *deal) termsSize(dealer, terms int) (size int) {
 	for j := range terms {
 		size += r.alertValueBits() * r.size(r.helpedOwner(dealer, j))
@@ -130,7 +134,8 @@ func (r *deal) Next(in party.Inbox) (party.Round, error) {
 	return &add{alertState: r.alertState, circuit: ladder.NewCircuit(terms)}, nil
 }
 
-// add is the round that evaluates one bit of the adder circuit. The first 2t+1 members multiply
+// add is the round that computes one bit of every alert value, by running an adder circuit on the
+// terms shared in the deal round. The first 2t+1 members, where t is the key's threshold, multiply
 // their shares and reshare the products; see PROTOCOL.md, section 4.5.
 type add struct {
 	*alertState
@@ -174,7 +179,8 @@ func (r *add) Next(in party.Inbox) (party.Round, error) {
 	}
 	first := &flags{alertState: r.alertState, circuit: next.circuit}
 	for _, accounts := range r.announced {
-		first.descents = append(first.descents, ladder.NewDescent(accounts, r.Manifest.Budget(accounts), r.alertValueBits()))
+		first.descents = append(first.descents,
+			ladder.NewDescent(accounts, r.Manifest.Budget(accounts), r.alertValueBits()))
 	}
 	return first, nil
 }

@@ -10,10 +10,11 @@ import (
 	"riskprop/party/parallel"
 )
 
-// comparison collects the peers' tags and compares them with this party's own. Memory use peaks
-// here, so each peer's tags are freed as soon as they have been compared.
+// comparison collects the peers' tags (keyed hashes of their transactions) and compares them with
+// this party's tags. Memory use peaks here, so each peer's tags are freed as soon as they have been
+// compared.
 type comparison struct {
-	parts [][]tagPart // each member's tags, sorted by offset; nil after the comparison
+	parts [][]tagPart // chunks of tags received from each member, in message order; nil once compared
 
 	// Results, set by compare.
 	status   []ledger.Status    // match status of each ledger entry
@@ -21,14 +22,15 @@ type comparison struct {
 	orders   [][]uint32         // ledger entries shared with each member, in tag order
 }
 
-// tagPart is a chunk of a member's tag message, starting at element index first.
+// tagPart is a chunk of a member's tag message. The field first is the index in that message of the
+// chunk's first tag.
 type tagPart struct {
 	first int
 	tags
 }
 
-// comparisonOf returns the inbox's collector. If the caller delivered the tags as whole messages
-// instead, it builds a collector from them.
+// comparisonOf returns the comparison that collected the tags for the inbox. If the inbox holds the
+// tags as whole messages instead, it builds a comparison from them.
 func comparisonOf(in party.Inbox) *comparison {
 	if c, ok := in.Collected.(*comparison); ok {
 		return c
@@ -56,8 +58,9 @@ func (c *comparison) Add(message party.Message, first int, data []byte) error {
 	return nil
 }
 
-// compare matches the collected tags against own and stores the results in c. All parts must have
-// been added. Once it succeeds, further calls do nothing.
+// compare matches the peers' tags against this party's tags, own, and stores the results in c. The
+// caller must first have passed every message part to Add. Once compare succeeds, further calls do
+// nothing.
 func (c *comparison) compare(s *setup, own tags) error {
 	if c.parts == nil {
 		return nil
@@ -87,8 +90,8 @@ func (c *comparison) compare(s *setup, own tags) error {
 	return nil
 }
 
-// checkTags checks that a peer's tags are strictly ascending, and mark edges as excluded only if
-// the session has an exclusion rule.
+// checkTags returns an error if a peer's tags are not strictly ascending, or if a tag marks an edge
+// as excluded although the session has no exclusion rule.
 func (s *setup) checkTags(parts []tagPart) error {
 	var last []byte
 	for _, part := range parts {
@@ -105,9 +108,12 @@ func (s *setup) checkTags(parts []tagPart) error {
 	return nil
 }
 
-// intersect compares this party's entries in group with a peer's tags and records the outcomes in
-// status. Both must be sorted by tag. It returns counts of the edges that only the peer lists.
-func (s *setup) intersect(own tags, theirs []tagPart, group []taggedEntry, status []ledger.Status) (rest ledger.PeerMatch) {
+// intersect compares this party's entries in group with a peer's tags, and records each entry's
+// outcome in status. The entries and the peer's tags must be sorted by tag. It returns counts of
+// the edges that only the peer lists.
+func (s *setup) intersect(
+	own tags, theirs []tagPart, group []taggedEntry, status []ledger.Status,
+) (rest ledger.PeerMatch) {
 	for _, one := range group {
 		status[one.entry] = ledger.Unlisted
 	}
@@ -121,7 +127,8 @@ func (s *setup) intersect(own tags, theirs []tagPart, group []taggedEntry, statu
 	return rest
 }
 
-// comparePair compares an entry's pair tag (its first 16 tag bytes) with pair.
+// comparePair compares the first 16 bytes of an entry's tag with pair. These bytes identify the
+// edge regardless of its amount.
 func (t tags) comparePair(one taggedEntry, pair []byte) int {
 	return bytes.Compare(t.at(int(one.tag))[:16], pair)
 }

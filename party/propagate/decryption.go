@@ -9,20 +9,24 @@ import (
 // decryption tracks which members have partially decrypted which packed scores. This information is
 // public, and each round derives a new value instead of modifying it.
 //
-// For each ciphertext, its owner needs t partial decryptions in addition to its own [TNO19]. The
-// owner's list is split into n-1 nearly equal blocks. Block b is assigned to t consecutive members
-// in cyclic roster order, starting b+1 places after the owner and skipping the owner. An excluded
-// member is replaced by the next in that order. Each member thus normally decrypts t/(n-1) of every
-// peer's ciphertexts. See PROTOCOL.md, section 3.4.
+// With threshold t and n members, the owner of a ciphertext needs t partial decryptions in addition
+// to its own [TNO19]. Each owner's ciphertexts are split into n-1 nearly equal blocks, or form one
+// block if alert_share is set. Block b is assigned to t consecutive members in cyclic roster order,
+// starting b+1 places after the owner and skipping the owner. An excluded member is replaced by the
+// next in that order. With equal blocks, each member thus normally decrypts t/(n-1) of every peer's
+// ciphertexts. See PROTOCOL.md, section 3.4.
 type decryption struct {
 	*agreed
-	transcript  [32]byte      // transcript hash before the final or mask round; proofs are bound to it
+	// transcript is the hash to which the decryption proofs are bound. It is the transcript hash
+	// from before the round named final or, with alert_share, before the mask round.
+	transcript  [32]byte
 	packed      [][]byte      // each owner's packed ciphertexts modulo N, encoded
 	decryptedBy [][]party.Set // members that have sent partial decryptions, indexed by owner and block
 	absent      party.Set     // members excluded from the session
 }
 
-// newDecryption returns the initial state for the open round. The caller fills in packed.
+// newDecryption returns the initial state for the open round. The caller must fill in the packed
+// field.
 func newDecryption(a *agreed, transcript [32]byte) *decryption {
 	o := &decryption{agreed: a, transcript: transcript, packed: make([][]byte, a.n),
 		decryptedBy: make([][]party.Set, a.n)}
@@ -38,7 +42,7 @@ func (o *decryption) length(owner int) int { return len(o.packed[owner]) / o.res
 // block returns the range [from, to) of owner's ciphertexts in block b.
 func (o *decryption) block(owner, b int) (from, to int) {
 	length := o.length(owner)
-	if opensOnlyAlerts(o.Manifest) { // use a single block, so that the helpers that masked it also decrypt it
+	if opensOnlyAlerts(o.Manifest) { // one block, so that the members that masked the ciphertexts also decrypt them
 		return min(b, 1) * length, length
 	}
 	return b * length / (o.n - 1), (b + 1) * length / (o.n - 1)
@@ -84,7 +88,8 @@ func (o *decryption) count(owner int, blocks []int) int {
 	return sum
 }
 
-// after returns the state after every member not in absent has decrypted its assigned blocks.
+// after returns the state that results when every member outside the absent set has decrypted its
+// assigned blocks.
 func (o *decryption) after(absent party.Set) *decryption {
 	next := *o
 	next.absent = absent

@@ -14,11 +14,12 @@ import (
 // suffices for partial decryption. The party sends c only to itself, sealed, and recomputes the
 // residues from that copy after a restart.
 //
-// Workers may do the packing but never compute the randomizers, because anyone who has c can
-// decrypt it with just the log and one more key share.
+// Packing may be delegated to workers, but re-randomization is always local, so that workers never
+// learn c. Anyone who has c can decrypt it with the partial decryptions on the log and one more key
+// share.
 type final struct {
 	*agreed
-	previous *encrypted // input to the last update; nil for an auditor and after Release
+	previous *encrypted // encrypted scores before the last iteration; nil for an auditor and after Release
 }
 
 func (r *final) Plan() party.Plan {

@@ -19,8 +19,9 @@ type agreed struct {
 	report    Report
 }
 
-// flows is this party's view of the matched network in one period. Source indexes cover the party's
-// own accounts first, then the accounts whose scores each peer sends, in roster order.
+// flows is this party's view of the matched payment network in one period. Each account whose score
+// is an input to the update has a source index. The party's own accounts are numbered first,
+// followed by the accounts whose scores each peer sends, with peers in roster order.
 type flows struct {
 	send    [][]int // local accounts whose scores go to each member, in the agreed order
 	receive []int   // number of ciphertexts expected from each member
@@ -30,7 +31,7 @@ type flows struct {
 
 type income struct {
 	account uint32
-	source  uint32       // source index, or the constant outside
+	source  uint32       // payer's source index (see flows), or the constant outside
 	amount  fixed.Amount // amount converted to a weight by setup.weight
 }
 
@@ -39,8 +40,8 @@ func (f *flows) incomesOf(account int) []income {
 	return f.incomes[f.offsets[account]:f.offsets[account+1]]
 }
 
-// outside is the placeholder source for unconfirmed income and income from non-members. Its score
-// is 0.
+// outside is a placeholder source index whose score is 0. It is used for income from non-member
+// banks, and for income that the payer's bank has not confirmed.
 const outside = math.MaxUint32
 
 // buildFlows returns the flows of each period. orders[i] lists the ledger entries shared with
@@ -67,8 +68,9 @@ func (s *setup) buildFlows(m ledger.Matching, orders [][]uint32) []flows {
 			}
 		}
 		f.incomes = s.incomes(m, z)
-		// The order of an account's terms breaks ties when weights are rounded. Protocol 4 uses the
-		// session's tag order; later protocols use ledger order.
+		// The order of an account's incomes breaks ties when weights are rounded. From protocol 5
+		// on, they are sorted before renumbering, which gives ledger order. Protocol 4 sorts them
+		// afterwards, so the order depends on the session's tags.
 		if reconciles(s.Manifest) {
 			f.arrange(s.accounts())
 			f.renumber(s.accounts(), numbers)
@@ -80,9 +82,9 @@ func (s *setup) buildFlows(m ledger.Matching, orders [][]uint32) []flows {
 	return periods
 }
 
-// sourcesOf returns, for each period, the ledger numbers of the accounts whose scores this party
-// and a peer exchange. Both banks derive the same order, by scanning their matched edges in tag
-// order and listing each account when it first appears.
+// sourcesOf returns, for each period, the accounts whose scores this party and a peer exchange,
+// numbered as in [ledger.Ledger.Numbers]. Both banks derive the same order, by scanning their
+// matched edges in tag order and listing each account when it first appears.
 func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 	type use struct{ period, source uint32 }
 	byPeriod := make([][]uint32, s.Manifest.Periods)
@@ -114,7 +116,8 @@ func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 	return byPeriod
 }
 
-// incomes returns the local accounts' incomes in period, with sources numbered as in the ledger.
+// incomes returns the incomes of the local accounts in the given period. Their sources are numbered
+// as in [ledger.Ledger.Numbers].
 func (s *setup) incomes(m ledger.Matching, period int) []income {
 	first, end := s.Ledger.Period(period)
 	incomes := parallel.Collect(end-first, stride, func(from, to int, add func(income)) {
@@ -136,7 +139,8 @@ func (s *setup) incomes(m ledger.Matching, period int) []income {
 	return incomes
 }
 
-// renumber replaces the ledger number i of each foreign source with its source index, numbers[i].
+// renumber converts the sources in f.incomes from the ledger's account numbers to source indexes. A
+// peer's account i becomes numbers[i]; other sources are unchanged.
 func (f *flows) renumber(accounts int, numbers []uint32) {
 	parallel.Ranges(len(f.incomes), stride, func(from, to int) {
 		for i, one := range f.incomes[from:to] {
@@ -147,7 +151,8 @@ func (f *flows) renumber(accounts int, numbers []uint32) {
 	})
 }
 
-// arrange sorts f.incomes by account and source, merges duplicates and computes f.offsets.
+// arrange sorts f.incomes by account and source, and computes f.offsets. It merges incomes with the
+// same account and source, unless the source is the placeholder outside.
 func (f *flows) arrange(accounts int) {
 	parallel.Sort(f.incomes, func(a, b income) int {
 		if x, y := uint64(a.account)<<32|uint64(a.source), uint64(b.account)<<32|uint64(b.source); x != y {

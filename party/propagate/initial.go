@@ -15,7 +15,8 @@ import (
 // protocol 5 on.
 const initialWidth = 8
 
-// initialScores returns the fixed-point plaintext scores of this party's accounts for step 0.
+// initialScores returns the fixed-point plaintext scores with which this party's accounts enter the
+// first iteration. They exclude the private part of each score.
 func (a *agreed) initialScores() []uint64 {
 	initial := make([]uint64, a.accounts())
 	parallel.Each(len(initial), stride, func(account int) {
@@ -38,7 +39,8 @@ func (s *setup) encodeInitial(initial []uint64) []byte {
 	return data
 }
 
-// embed encodes count plaintexts as unrandomized ciphertexts, which provide no secrecy.
+// embed encodes plaintext(0) to plaintext(count-1) as unrandomized ciphertexts, which provide no
+// secrecy.
 func (s *setup) embed(count int, plaintext func(i int) uint64) *modular.Vector {
 	plaintexts := make([]*big.Int, count)
 	for i := range plaintexts {
@@ -47,9 +49,10 @@ func (s *setup) embed(count int, plaintext func(i int) uint64) *modular.Vector {
 	return s.Key.Embed(plaintexts)
 }
 
-// splitSums splits the weighted sums of step 0 into local and foreign terms. Local ciphertexts are
-// still unrandomized, so their terms are summed in plaintext: ∏ (1 + m·N)^w = 1 + (Σ w·m)·N mod N².
-// Foreign terms are returned with their sources renumbered from 0.
+// splitSums splits the weighted sums of the first iteration into terms from this party's accounts
+// and terms from peers' accounts. The party knows its own initial scores, so it sums those terms in
+// plaintext. This is equivalent to combining unrandomized ciphertexts: ∏ (1 + m·N)^w = 1 + (Σ
+// w·m)·N mod N². The peers' terms are returned with their sources renumbered from 0.
 func splitSums(sums modular.Sums, initial []uint64) (own []*big.Int, foreign modular.Sums) {
 	foreign.Offsets = []int{0}
 	for row := range sums.Rows() {

@@ -22,8 +22,8 @@ import (
 // userEnv is the environment before init changes it.
 var userEnv = os.Environ()
 
-// Go returns a go command with the user's original environment, in which it finds its settings, its
-// caches and any proxy that downloads require.
+// Go returns a command that runs the go tool in the user's original environment, so that the tool
+// finds its settings, caches and download proxy.
 func Go(args ...string) *exec.Cmd {
 	cmd := exec.Command("go", args...)
 	cmd.Env = slices.Clone(userEnv)

@@ -32,7 +32,8 @@ func NoRace(t testing.TB) {
 	}
 }
 
-// Count returns how many of n random cases to try: all if slow tests are enabled, else a tenth.
+// Count returns the number of random cases to try: n if slow tests are enabled, otherwise n/10,
+// rounded up.
 func Count(n int) int {
 	if Enabled() {
 		return n

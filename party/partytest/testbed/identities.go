@@ -49,8 +49,8 @@ func WriteIdentity(path string, id *config.Identity, passphrase []byte) error {
 	return disk.Create(path, data, disk.Secret)
 }
 
-// UseWeakEncryption makes new files cheap to encrypt and decrypt. It is for TestMain, and panics
-// outside a test binary.
+// UseWeakEncryption lowers the scrypt cost of newly encrypted files, to speed up tests. Call it
+// from TestMain. It panics outside a test binary.
 func UseWeakEncryption() {
 	if !testing.Testing() {
 		panic("testbed: weak encryption outside a test")

@@ -37,8 +37,8 @@ func (s *Sessions) Terms(v *config.Invitation, month string) config.Terms {
 	return terms
 }
 
-// Announce publishes state on behalf of each named member, for the first attempt of the month in
-// terms.
+// Announce publishes a month event with the given state on behalf of each named member. The event
+// refers to the first attempt for terms.Month.
 func (s *Sessions) Announce(terms config.Terms, state schema.MonthState, names ...string) {
 	s.T.Helper()
 	ids, _ := KnownIdentities(s.T)
@@ -58,7 +58,7 @@ const (
 	MonthTransactions = "id_source,bank_source,id_destination,bank_destination,amount\n"
 )
 
-// BeginAttempt starts every member's machine for the given attempt of the month in terms.
+// BeginAttempt starts every member's machine for the given attempt at the session for terms.Month.
 func (s *Sessions) BeginAttempt(terms config.Terms, attempt int) {
 	s.T.Helper()
 	id, roster := client.MonthTerms(terms).SessionOf(attempt), s.Consortium.Roster()
@@ -76,8 +76,8 @@ func (s *Sessions) BeginAttempt(terms config.Terms, attempt int) {
 	}
 }
 
-// Withdraw publishes the named member's abort of session id. Like the monthly command, it signs the
-// abort directly, without a machine.
+// Withdraw publishes an abort from the named member for the session with the given id. Like the
+// monthly command, it signs the abort directly, without a [party.Machine].
 func (s *Sessions) Withdraw(terms config.Terms, id, name string) {
 	s.T.Helper()
 	reader := client.NewMonthReader(terms)

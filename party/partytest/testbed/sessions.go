@@ -65,8 +65,8 @@ func (s *Sessions) Run() *config.Session {
 		"delta: 0.5\ndeadline: 2026-12-31T18:00:00Z\nrules: reference\n")
 }
 
-// begin creates a machine and reader for each member. first supplies the member's first round and
-// input digest.
+// begin creates a machine and a reader for each member. It calls the function first to get the
+// member's initial round and input digest.
 func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, [32]byte, error)) {
 	s.T.Helper()
 	s.readers = nil
@@ -129,8 +129,8 @@ func (s *Sessions) BeginRun() {
 	})
 }
 
-// Play steps the members in turn until none can make progress. A member named in limits stops on
-// reaching the given round number.
+// Play steps the members in turn until none can make progress. If limits has an entry for a member,
+// that member stops on reaching the round with that number.
 func (s *Sessions) Play(limits map[string]int) {
 	s.T.Helper()
 	for moved := true; moved; {
@@ -172,7 +172,7 @@ func (s *Sessions) PlayToTheEnd() {
 	}
 }
 
-// Everybody returns limits for [Sessions.Play] that stop all members at round.
+// Everybody returns limits for [Sessions.Play] that stop all members at the given round.
 func Everybody(round int) map[string]int {
 	return map[string]int{"alice": round, "bob": round, "charlie": round}
 }

@@ -27,13 +27,15 @@ type Site struct {
 	IDs        map[string]*config.Identity
 	Consortium *config.Consortium
 	Hub        serverconf.Config
-	Edit       func(string) string // optional hook that edits the server's configuration; must change it
-	Plain      bool                // run the server without TLS
-	Host       string              // host name in the server's certificate
-	Born       time.Time           // time at which the certificate is issued
-	Server     *natsserver.Server
-	URL        string
-	Log        bytes.Buffer // server log output; read it only after the server has stopped
+	// Edit, if not nil, rewrites the server's configuration file. The test fails if it returns the
+	// text unchanged.
+	Edit   func(string) string
+	Plain  bool      // run the server without TLS
+	Host   string    // host name in the server's certificate
+	Born   time.Time // time at which the certificate is issued
+	Server *natsserver.Server
+	URL    string
+	Log    bytes.Buffer // server log output; read it only after the server has stopped
 
 	dir string // directory of the site's files; empty means the working directory
 }
@@ -54,7 +56,7 @@ func NewSiteIn(t *testing.T, dir string) *Site {
 	c := &Site{T: t, IDs: make(map[string]*config.Identity), Consortium: consortium, Host: "127.0.0.1",
 		Born: time.Now(), dir: dir}
 	c.Hub = serverconf.Config{Servers: []serverconf.Server{{Host: "127.0.0.1", StoreDir: c.Path("store")}}}
-	c.Hub.Servers[0].MaxStore = 100e9 // nominal, so that quotas fit on any disk
+	c.Hub.Servers[0].MaxStore = 100e9 // nominal size, so that stream quotas are accepted on any disk
 	for _, id := range ids {
 		c.IDs[id.Name] = id
 		key := serverconf.User{Name: id.Name, NKey: id.Public().NKey}
@@ -153,7 +155,7 @@ func (c *Site) Records() (count uint64) {
 	c.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
 		states, err := jet.Check(c.T.Context(), nc, log)
 		for _, s := range states {
-			if s.Member != "" { // skip the common stream, which holds copies
+			if s.Member != "" { // skip the common stream, which duplicates the members' heads
 				count += s.Messages
 			}
 		}
@@ -162,9 +164,9 @@ func (c *Site) Records() (count uint64) {
 	return count
 }
 
-// Publish copies sessions.Log to the server, writing each record over its sender's connection, and
-// returns once the records are readable. Like a real party, it writes a head only after the earlier
-// heads are readable.
+// Publish copies sessions.Log to the server, writing each record over its sender's connection.
+// After writing a head, it waits until readers can see that head, which preserves the order of the
+// heads.
 func (c *Site) Publish(sessions *Sessions) {
 	c.T.Helper()
 	logs := make(map[string]bus.Log)
@@ -185,7 +187,8 @@ func (c *Site) Publish(sessions *Sessions) {
 	}
 }
 
-// Settle waits until all heads written so far have reached the common stream.
+// Settle waits until the server has copied all heads written so far from the members' streams to
+// the common stream.
 func (c *Site) Settle() {
 	c.T.Helper()
 	c.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error { return jet.Settle(c.T.Context(), nc, log) })
