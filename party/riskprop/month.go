@@ -22,11 +22,12 @@ type Month struct {
 	// is riskprop on the PATH.
 	Program string
 
-	// Accept makes Run only record that a person has accepted the alarms raised by the previous
-	// call.
+	// Accept, if true, makes Run record that a person has accepted the pending alarms, instead of
+	// processing the month.
 	Accept bool
 
-	// AlarmCode, if set, makes Accept fail unless it matches the current [MonthOutcome.AlarmCode].
+	// AlarmCode is used with Accept. If it is set and differs from the current
+	// [MonthOutcome.AlarmCode], Run fails and accepts nothing.
 	AlarmCode string
 
 	// Detailed lets warnings and errors name accounts. Leave it unset if they go to a log.
@@ -36,7 +37,8 @@ type Month struct {
 	// log.
 	Watch func(month.View)
 
-	// WatchLabels, if set, is called with a summary of the labels whenever they change.
+	// WatchLabels, if set, is called with a summary of the labels when they are first read and
+	// whenever they change.
 	WatchLabels func(LabelState)
 
 	configFile string
@@ -67,12 +69,16 @@ type MonthOutcome struct {
 
 	Absent []string `json:"absent,omitempty"` // members excluded from Session
 
-	Alarms  []string       `json:"alarms,omitempty"`  // large changes in the export or labels
-	Trained map[string]int `json:"trained,omitempty"` // number of reports used for training, by month
-	Report  string         `json:"report,omitempty"`  // path of the HTML report
-	Run     *Outcome       `json:"run,omitempty"`     // set if this invocation got as far as the session
+	Alarms []string `json:"alarms,omitempty"` // large changes in the export or labels
+	// Trained counts the bank's reports of suspicious accounts that were used for training, by
+	// month.
+	Trained map[string]int `json:"trained,omitempty"`
+	Report  string         `json:"report,omitempty"` // path of the HTML report
+	// Run is the session's outcome. It is nil if this invocation did not try to load data for a
+	// session, or if State is "export" or "alarm".
+	Run *Outcome `json:"run,omitempty"`
 
-	AlarmCode string `json:"alarm_code,omitempty"` // identifies the alarms and their export
+	AlarmCode string `json:"alarm_code,omitempty"` // short digest of the alarms and the export
 
 	// LocalReport is the path of the report computed from the bank's data alone. It is set only
 	// while Report is empty.
@@ -87,14 +93,14 @@ type LabelState struct {
 	Lost     int `json:"lost"`     // size of a sharp drop in Reported that has not yet been accepted
 	Unknown  int `json:"unknown"`  // number of lines with an unrecognized label
 
-	// Unreadable is the number of bad lines, or 1 for a file that cannot be read at all. Problems
-	// has the file and line of the first 20.
+	// Unreadable is the number of invalid lines, or 1 if the file cannot be read at all. Problems
+	// lists the locations of up to 20 of these errors.
 	Unreadable int      `json:"unreadable"`
 	Problems   []string `json:"problems,omitempty"`
 }
 
-// LoadMonth reads the configuration written by "riskprop join". month has the form "2026-11", or is
-// "last".
+// LoadMonth returns a Month for the configuration file written by "riskprop join". The month
+// argument has the form "2026-11", or is "last" for the previous month.
 func LoadMonth(configFile, month string) (*Month, error) {
 	c, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
@@ -130,10 +136,10 @@ func (m *Month) Name() string {
 // Run performs the month's remaining steps, and may be called again at any time. Like [Party.Run],
 // it waits for servers and banks. It begins an attempt only when all banks (or, after start_by,
 // enough of them) are ready on the same terms. Until it sends scores, it picks up changes to the
-// export, labels, configuration and invitation. An alarm is an error, but a missing export is not.
-// The outcome is never nil.
+// export, labels, configuration and invitation. An unaccepted alarm is an error. A missing export
+// is not, unless the deadline has passed. The outcome is never nil.
 //
-// The callbacks of Trace may be called once for each attempt.
+// The callbacks in m.Trace may be called again for each new attempt.
 func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 	if m.loaded == nil || m.Session == nil || m.Config == nil || m.Config.Invitation == nil || m.Config.Monthly == nil {
 		err := errors.New("a month needs its configuration file: use LoadMonth")

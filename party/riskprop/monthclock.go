@@ -9,7 +9,7 @@ import (
 
 // clockCheck is the latest comparison of this machine's clock with the log's.
 type clockCheck struct {
-	at   time.Time     // wall-clock time of the check, so that a clock jump makes it stale
+	at   time.Time     // time of the check, with no monotonic reading, so a clock jump forces a recheck
 	skew time.Duration // local time minus log time; 0 if unknown
 	text string
 }

@@ -96,8 +96,8 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 		"new session", w.sessionErr)
 }
 
-// whyHeld returns an error naming an input that has changed or become unreadable since the attempt
-// began.
+// whyHeld returns the reason for a step.Hold: which input or terms have changed or become
+// unreadable since the attempt began.
 func (w *monthWork) whyHeld(s step.Snapshot) error {
 	switch {
 	case w.inputErr != nil:
@@ -170,8 +170,9 @@ func (w *monthWork) showAlarms() {
 	}
 }
 
-// accept records a person's acceptance of the alarms. It fails if they were not raised for the
-// current export or do not match a given AlarmCode.
+// accept records a person's acceptance of the month's alarms. It fails if they were not raised for
+// the current export, or if w.AlarmCode is set and does not match. If no alarm is pending, it can
+// instead accept a sharp drop in the number of reported accounts.
 func (w *monthWork) accept() (state string, err error) {
 	if w.record, err = w.folders.Record(w.month); err != nil {
 		return "", err

@@ -47,7 +47,8 @@ func (w *monthWork) reload() (err error) {
 	return errReloaded
 }
 
-// snapshot reads the on-disk state that determines the next step.
+// snapshot collects the input of [step.Next] from the disk and from the log records read so far. It
+// returns errReloaded if the month must restart with new settings.
 func (w *monthWork) snapshot() (step.Snapshot, error) {
 	s := step.Snapshot{
 		Self: w.Config.Name, Mode: step.Run, Now: time.Now().Unix(), Late: w.late,
@@ -63,7 +64,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		w.record.Session = w.Session.ID // "riskprop party" has begun the only permitted attempt
 	}
 	s.Record = w.record
-	if w.record.Codes == "" { // written by release 0.3.0, which did not record Visible
+	if w.record.Codes == "" { // the record may be from release 0.3.0, which stored neither Codes nor Visible
 		s.Record.Visible = w.showsReports
 	}
 	s.Results = w.files().HasScores(w.record.Session)
@@ -87,9 +88,13 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	}
 	s.Inputs, err = w.inputs.Read(w.record)
 	s.Uploading = w.inputs.Upload() != nil
-	s.Inputs.Visible = s.Inputs.Visible && reloadErr == nil // fail closed, in case "hidden" was misspelled
+	// Do not reveal reported accounts if the configuration cannot be reloaded: the user may have
+	// mistyped "reports: hidden".
+	s.Inputs.Visible = s.Inputs.Visible && reloadErr == nil
 	w.inputErr = cmp.Or(reloadErr, err)
-	s.Broken = w.inputErr != nil || (w.dataErr != nil && !s.Uploading) // an upload may begin during Prepare
+	// Ignore dataErr during an upload, which may have caused it by changing the export while it was
+	// being prepared.
+	s.Broken = w.inputErr != nil || (w.dataErr != nil && !s.Uploading)
 	var inherited int
 	s.Sent, inherited, err = sent.Sessions(w.Config, w.Name())
 	manifest, _ := w.Session.Propagation() // an invitation's sessions are always propagations

@@ -15,11 +15,12 @@ import (
 	"riskprop/schema"
 )
 
-// shortWait bounds waits that normally end immediately: for the servers to accept a status update,
-// and for banks that have confirmed the start to begin.
+// shortWait is the time allowed for things that normally happen at once: the servers accepting a
+// status update, or the other banks beginning a session that they have agreed to start.
 const shortWait = 3 * time.Second
 
-// open unlocks the identity, unless it is already unlocked.
+// open loads the bank's identity and initializes w.member and w.attempt, unless it has already done
+// so.
 func (w *monthWork) open(ctx context.Context) (err error) {
 	if w.member != nil {
 		return nil
@@ -94,7 +95,9 @@ func (w *monthWork) view() month.View { return w.reader.View(time.Now().Unix()) 
 
 func (w *monthWork) announce(ctx context.Context, event schema.MonthEvent) error {
 	w.call.Announced = event
-	if event.State == schema.MonthSent { // stop heartbeats here, as readLog is no longer called in the session
+	// Heartbeats end once scores are sent. readLog normally updates their schedule, but may not be
+	// called again during the session.
+	if event.State == schema.MonthSent {
 		w.pacemaker.set(month.Pulse{}, "")
 	}
 	return w.publish(ctx, event)
@@ -129,7 +132,9 @@ func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
 	slot := party.Session{Proto: schema.Propagate, ID: session}.HeadSlot(seat.Heads, w.Config.Name)
 	record := w.member.identity.SignAbort(slot, seat.Transcript, reason, config.Build())
 	err := w.member.log.Append(ctx, slot.Subject(), record)
-	if errors.Is(err, bus.ErrTaken) { // slot filled by another process of this bank, or by an in-flight head
+	// Another process of this bank, or an earlier write that was still in flight, may have filled
+	// the slot.
+	if errors.Is(err, bus.ErrTaken) {
 		return sleep(ctx, w.pollInterval())
 	}
 	if err == nil {
@@ -149,7 +154,8 @@ func (w *monthWork) wait(ctx context.Context) error {
 	if poll.Err() == nil || ctx.Err() != nil {
 		return err
 	}
-	w.waiting.show(w.view()) // banks that are ready have had time to confirm the start
+	// After a full poll interval, also list banks that are ready but have not confirmed the start.
+	w.waiting.show(w.view())
 	return nil
 }
 

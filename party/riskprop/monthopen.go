@@ -13,7 +13,7 @@ import (
 	"riskprop/schema"
 )
 
-// maxOpenAge is the maximum age, in months, of an open month.
+// maxOpenAge is how many months back openBefore looks for unfinished months.
 const maxOpenAge = 120
 
 // recoveryTime is how long after its deadline a started session is still resumed. The other banks
@@ -25,13 +25,15 @@ const recoveryTime = 31 * 24 * time.Hour
 // exports are only training history.
 func (m *Month) OpenBefore() (open []string) { return m.openBefore(store.Month(m.Name()), false) }
 
-// openBefore is like OpenBefore, but relative to month. If includeAwaited is set, it adds months
-// since the bank's first that have no export yet, and omits months completed with "riskprop party".
+// openBefore returns the unfinished months before the given month; see OpenBefore. If
+// includeAwaited is set, it also returns months whose export has not arrived yet, and omits months
+// completed with "riskprop party".
 func (m *Month) openBefore(month store.Month, includeAwaited bool) (open []string) {
 	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false
-	// An invitation without a first month assigns deadlines even to months before the consortium
-	// existed, so check that membership has a start.
+	// bounded means that deadlines can be used to find months that await an export. This requires
+	// the bank's membership to have a first month. Otherwise the invitation assigns deadlines even
+	// to months before the consortium existed.
 	bounded := includeAwaited && !m.isMemberIn(month.Add(-maxOpenAge))
 	for age, name := range slices.Backward(month.Earlier(maxOpenAge)) {
 		if forgotten.Has(string(name)) {

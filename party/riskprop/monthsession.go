@@ -43,7 +43,8 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	if err := r.load(ctx); err != nil {
 		return err
 	}
-	reported := func(a ledger.Account) bool { return a.Sent() == 1 } // scores from a model are below 1
+	// A model's scores are below 1, so among them a score of 1 marks a reported account.
+	reported := func(a ledger.Account) bool { return a.Sent() == 1 }
 	w.showsReports = inputs.HasModelScores(dir) && slices.ContainsFunc(r.ledger.Accounts, reported)
 	if w.loads > 1 {
 		return nil
@@ -118,9 +119,9 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	return nil
 }
 
-// explainRefusal returns the error to report when the bank's data have changed since it began
-// session. The log holds just one digest of all inputs, so it looks for modified or missing files
-// to identify the cause.
+// explainRefusal returns the error to report when the bank's data have changed since it began the
+// session. The digest on the log does not show which input changed, so the error lists modified or
+// missing files as likely causes.
 func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 	var begun time.Time
 	first := w.attempt.logSession().HeadSlot(0, w.Config.Name).Subject()
@@ -156,8 +157,9 @@ func (w *monthWork) recordResults(session string) error {
 	return store.WriteRecord(w.dir, record)
 }
 
-// runGuarded runs session, and cancels it if step.Next no longer selects it. It checks at each
-// poll, before each round leading up to the scores, and before the first score.
+// runGuarded runs the given session, and cancels it if [step.Next] no longer tells the bank to take
+// part. This is checked periodically, before each round until scores are sent, and just before the
+// first score.
 func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var mu sync.Mutex // guards w
@@ -198,8 +200,8 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 }
 
 // followMonth reads the month's events during a session, but only while some bank has yet to begin
-// or an unresponsive bank could still be excluded. It avoids other reads because it shares one
-// consumer with the session.
+// or an unresponsive bank could still be excluded. Reads are kept to a minimum because they compete
+// with the session for the bank's JetStream consumer.
 func (w *monthWork) followMonth(ctx context.Context) {
 	view := w.view()
 	nearStartBy := time.Now().Unix() > view.StartBy-month.Lease // the other banks' clocks may be ahead

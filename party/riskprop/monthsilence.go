@@ -25,7 +25,7 @@ type pacemaker struct {
 func (p *pacemaker) set(pulse month.Pulse, session string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.pulse.Last != 0 { // the latest heartbeat may not have been read back yet
+	if p.pulse.Last != 0 { // keep the local value: the log as read so far may not include the latest heartbeat
 		pulse.Last = p.pulse.Last
 	}
 	p.pulse = pulse
@@ -33,12 +33,14 @@ func (p *pacemaker) set(pulse month.Pulse, session string) {
 	p.setAt = time.Now()
 }
 
-// due reports whether it is time for a heartbeat. If the clock has jumped forward, the first
-// heartbeat is delayed until the next call to set, which follows a clock check.
+// due reports whether it is time for a heartbeat, and for which session. If the clock jumps forward
+// before heartbeats have begun, due returns false until readLog has rechecked the clock and called
+// p.set.
 func (p *pacemaker) due(now int64) (session string, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	leap := now - p.setAt.Unix() - int64(time.Since(p.setAt).Seconds()) // Since is monotonic
+	// leap is how far the wall clock has jumped ahead of the monotonic clock since setAt.
+	leap := now - p.setAt.Unix() - int64(time.Since(p.setAt).Seconds())
 	return p.session, p.pulse.Due(now) && (p.pulse.From == 0 || leap < month.ClockTolerance)
 }
 
@@ -70,9 +72,9 @@ func (w *monthWork) startPacemaker(ctx context.Context) {
 	})
 }
 
-// shouldDelayExclusion reports whether next would exclude a bank that may only appear silent,
-// because its heads are missing from the common stream or have just arrived. A malicious member can
-// cause such a gap.
+// shouldDelayExclusion reports whether the step next would exclude a bank that may only appear to
+// be silent. That is the case if the bank's heads have only just arrived, or may be missing from
+// the log's common stream. A malicious member can cause heads to be missing there.
 func (w *monthWork) shouldDelayExclusion(ctx context.Context, next step.Step) (bool, error) {
 	silent := next.Event.Absent
 	if next.Kind == step.Withdraw {
@@ -81,7 +83,8 @@ func (w *monthWork) shouldDelayExclusion(ctx context.Context, next step.Step) (b
 	if silent == 0 {
 		return false, nil
 	}
-	if _, fixed := w.reader.Absent(next.Event.Session); fixed { // the event only confirms the roster
+	// If the session's roster is already fixed, the event excludes nobody new.
+	if _, fixed := w.reader.Absent(next.Event.Session); fixed {
 		return false, nil
 	}
 	c := *w.member.client
@@ -96,6 +99,6 @@ func (w *monthWork) shouldDelayExclusion(ctx context.Context, next step.Step) (b
 		return lags, err
 	}
 	unheard := w.reader.Unheard(w.Config.Name)
-	err = w.readLog(ctx) // the gap may have closed meanwhile
+	err = w.readLog(ctx) // the silent banks' heads may have arrived since the last read
 	return w.reader.Unheard(w.Config.Name) != unheard, err
 }

@@ -17,11 +17,11 @@ type waitNotices struct {
 	self     string
 	startBy  time.Time
 	notifier *notify.Notifier
-	last     string // session and actions of the last notice, to suppress duplicates
+	last     string // session id and action lines of the last notice, to suppress duplicates
 }
 
-// show reports the awaited banks and their required actions, unless they are unchanged since the
-// last notice.
+// show tells the user which banks the month is waiting for and what each must do, unless this is
+// unchanged since the last notice.
 func (n *waitNotices) show(view month.View) {
 	if view.StandingOf(n.self) == month.Absent {
 		n.notifier.WarnOnce("%s continues without %s, which was not ready in time; "+
@@ -53,8 +53,8 @@ func (n *waitNotices) show(view month.View) {
 	}
 }
 
-// awaitedBy returns the other banks that the month is waiting for, and a message for each pending
-// action, including self's.
+// awaitedBy returns the banks other than self that the month is waiting for. actions describes what
+// remains to be done by any bank, including self.
 func awaitedBy(self string, view month.View) (names, actions []string) {
 	for _, bank := range view.Banks {
 		if bank.Awaited && bank.Name != self {

@@ -59,7 +59,7 @@ type monthWork struct {
 	clock        clockCheck
 	pacemaker    pacemaker
 	loads        int  // number of times the data have been loaded
-	showsReports bool // the last loaded data give reported accounts a score of 1
+	showsReports bool // the last loaded data have model scores, with reported accounts revealed by a score of 1
 
 	cleanups []func()
 }

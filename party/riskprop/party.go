@@ -31,7 +31,7 @@ type Party struct {
 	Conn *nats.Conn
 
 	// Data, if set, is used instead of the folder Config.Data, and may be read more than once.
-	// Config.Scores may then be empty, in which case no results are written.
+	// Config.Scores may then be empty, in which case no result files are written.
 	Data Data
 
 	// DryRun checks everything that the session needs, and compares the session file with those of
@@ -42,7 +42,8 @@ type Party struct {
 	Trace Trace
 }
 
-// Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
+// Trace has optional callbacks for monitoring a party. Calls to Observe do not overlap, but may
+// come from different goroutines. The other callbacks run on the goroutine that called Run.
 type Trace struct {
 	Loaded    func(*ledger.Ledger)    // called after the data are validated, with nil in a key generation
 	Connected func(*jet.Log)          // called once connected; do not use the log after Run returns
@@ -114,16 +115,19 @@ type Outcome struct {
 	Keygen   *keygen.Stats `json:"keygen,omitempty"`
 	Scores   string        `json:"scores,omitempty"` // path of the scores file
 	Accounts int           `json:"accounts,omitempty"`
-	Single   *int          `json:"single_source,omitempty"` // accounts that may reveal their only foreign payer's score
-	Excluded []string      `json:"excluded,omitempty"`      // members excluded from decrypting the scores
-	Left     []Departure   `json:"left,omitempty"`          // why members left a session that continued without them
+	// Single is the number of accounts whose score could reveal the score of their only payer at
+	// another member bank.
+	Single   *int        `json:"single_source,omitempty"`
+	Excluded []string    `json:"excluded,omitempty"` // members excluded from decrypting the scores
+	Left     []Departure `json:"left,omitempty"`     // why members left a session that continued without them
 
 	Alerts   *propagate.AlertCount `json:"alerts,omitempty"` // set if the session uses alert_share
 	Matching []analysis.Match      `json:"matching,omitempty"`
 	Jobs     *Jobs                 `json:"jobs,omitempty"` // set if the party uses workers
 
-	// Result has the ranked scores of a propagation. It is nil if the data changed during the
-	// session; then Run returns an error, and writes only scores-unranked.csv.
+	// Result holds the ranked scores of a propagation. It is nil if the data changed or became
+	// unreadable during the session. Run then returns an error, and writes only
+	// scores-unranked.csv.
 	Result *analysis.Result `json:"-"`
 }
 

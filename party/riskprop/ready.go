@@ -15,8 +15,9 @@ import (
 	"riskprop/schema"
 )
 
-// readiness describes another member's latest announcement about a session. Members announce their
-// terms in notes beforehand, so that mismatched session files do not waste a session.
+// readiness describes another member's latest announcement about a session. Members publish a
+// summary of their terms in a dry run, so that mismatched session files are found before they make
+// the session fail.
 type readiness struct {
 	at       time.Time
 	software string
@@ -24,11 +25,12 @@ type readiness struct {
 	began    bool // the member has already written to the session itself
 }
 
-// differences returns the names of the fields in which manifest differs from other, the
-// [client.Outline] of another member's manifest. ok is false if the two cannot be compared.
+// differences returns the names of the fields in which manifest differs from a peer's manifest. The
+// parameter other is the peer's [client.Outline], which has four hex digits per field. ok is false
+// if the two cannot be compared.
 func differences(manifest []schema.Field, other string) (names []string, ok bool) {
 	own := client.Outline(manifest)
-	if len(own) != len(other) { // compare just the first field, the version, which determines the other fields
+	if len(own) != len(other) { // the field lists differ, so only the first field (the version) is comparable
 		return []string{manifest[0].Name}, len(other) >= 4 && own[:4] != other[:4]
 	}
 	for i, f := range manifest {

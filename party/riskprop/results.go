@@ -49,9 +49,9 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	if r.labels != nil {
 		r.outcomes = r.labels.Read() // new labels may have arrived during the session
 		result.Limits.Capacity = r.Config.Monthly.Alerts
-		// Commands suggested in the report need the configuration's path: a trial, for example, is run
-		// from outside the banks' folders.
 	} else if r.Config.Session != "" {
+		// The commands suggested in the report need the configuration's path, since the user may
+		// work outside the bank's folder, as after "riskprop demo --setup".
 		result.Config = r.Config.File
 	}
 	previousErr := monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)
@@ -196,8 +196,9 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	return nil
 }
 
-// writeResults writes files, refusing to overwrite another bank's results. It tries to lock the
-// folder first, because banks that share one by mistake finish at the same moment.
+// writeResults writes files, refusing to overwrite another bank's results. It first tries to lock
+// the scores folder: banks finish a session at the same moment, so they would race if they shared a
+// folder by mistake.
 func (r *run) writeResults(ctx context.Context, files []disk.File) error {
 	if folder, err := os.Open(r.Config.Scores); err == nil {
 		defer disk.UnlockAndClose(folder)
@@ -246,7 +247,7 @@ func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerC
 					"check that both banks' files cover the same months and format accounts and amounts alike", a.Peer)
 			}
 		}
-		if a.LeftOut > 0 { // may be caused solely by the peer's records
+		if a.LeftOut > 0 { // can be positive even if only the peer excluded transactions
 			r.Notify(Info, "Transactions with %s excluded because one of the two banks lists them %s: %d",
 				a.Peer, why, a.LeftOut)
 		}

@@ -67,7 +67,7 @@ func Audit(ctx context.Context, o AuditOptions) (*audit.Report, error) {
 // ErrRefuted indicates that evidence failed verification.
 var ErrRefuted = audit.ErrRefuted
 
-// ErrLate indicates that a party first tried to join a session after its deadline.
+// ErrLate indicates that a session's deadline passed before this party started the session.
 var ErrLate = node.ErrLate
 
 // ErrSpent indicates that a month has no result and its terms allow no further attempt.

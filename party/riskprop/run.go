@@ -36,14 +36,17 @@ type run struct {
 	source
 	loaded
 
-	rollbackTimeout time.Duration // wait for an apparently rolled-back log; 0 means one minute
+	// rollbackTimeout is how long to wait for a log that appears rolled back to catch up. Zero
+	// means one minute.
+	rollbackTimeout time.Duration
 	start           time.Time
-	phases          *phaseLog // shows the running node's phases
+	phases          *phaseLog // logs each phase of the session as it ends
 	outcome         Outcome
 	outcomes        *outcomes.Snapshot // snapshot of the labels used in the report
 
-	// guard, if non-nil, is called before this process's first write in each round, up to the first
-	// round that sends scores. Aborts bypass it. An error ends the run without further writes.
+	// guard, if non-nil, is called before this process's first write in each round, until a score
+	// has been sent. Its argument reports whether the round sends scores. It is not called for
+	// abort records. If it returns an error, the run ends without further writes.
 	guard func(scores bool) error
 	// beforeScores, if non-nil, is called after the run is recorded on disk and before its first
 	// score is sent.
@@ -72,8 +75,8 @@ func (m *member) newRun(consortium *config.Consortium, session *config.Session, 
 		outcome: Outcome{Party: c.Config.Name, Session: session.ID, Protocol: session.Kind}}
 }
 
-// successor returns a run for another attempt at the same month. It reuses the loaded data only if
-// the roster is unchanged, because a ledger distinguishes members from outside banks.
+// successor returns a run for another attempt at the same month. It reuses the loaded ledger only
+// if the roster is unchanged, because the ledger's content depends on which banks are members.
 func (r *run) successor(consortium *config.Consortium, session *config.Session, from source) *run {
 	next := r.newRun(consortium, session, from)
 	if next.roster().Digest() == r.roster().Digest() {
@@ -223,7 +226,8 @@ func (r *run) prepareScores() error {
 	if r.session.Kind == schema.Keygen || r.Config.Scores == "" {
 		return nil
 	}
-	if err := disk.MakeFolder(r.Config.Scores); err != nil { // not removed afterwards: other parties may be using it
+	// The folder is left in place after this check, since other parties may be using it.
+	if err := disk.MakeFolder(r.Config.Scores); err != nil {
 		return fmt.Errorf("cannot create the scores folder: %w", err)
 	}
 	if err := r.Config.Store().CheckRunOwner(r.session.ID); err != nil {
@@ -241,8 +245,8 @@ func (r *run) runSession(ctx context.Context, log bus.Log) error {
 	return r.propagate(ctx, log)
 }
 
-// runWithGuard runs the session on the member's log. It calls guard before each round up to the
-// first that sends scores, and again after recording the run, just before the first score is sent.
+// runWithGuard runs the session on the member's log, with guard installed as r.guard. It calls
+// guard once more just before the first score is sent, after the run has been recorded on disk.
 func (r *run) runWithGuard(ctx context.Context, guard func(scores bool) error) error {
 	r.start = time.Now()
 	r.guard = guard
@@ -285,7 +289,8 @@ func (o *Outcome) setKey(done *keygen.Done) {
 	o.Keygen = &done.Stats
 }
 
-// setup returns this member's configuration for a propagation and checks the limit on runs.
+// setup returns this member's configuration for a propagation. It fails if the session would exceed
+// max_runs.
 func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) {
 	var key config.KeyShare
 	if id := r.session.KeySession(); id != "" {

@@ -9,8 +9,9 @@ import (
 	"riskprop/schema"
 )
 
-// Work computes jobs for one bank's parties until ctx is cancelled, which is not an error. It
-// implements riskprop worker. A party distributes jobs if its configuration sets Workers.
+// Work runs a worker, as "riskprop worker" does. It computes jobs for one bank's parties until ctx
+// is cancelled, which is not an error. A party sends jobs to workers if its configuration sets
+// Workers.
 func Work(ctx context.Context, server config.Workers, hooks Hooks) error {
 	return workers.Serve(ctx, server, hooks)
 }
@@ -24,7 +25,7 @@ func FindWorkers(ctx context.Context, server config.Workers, hooks Hooks) ([]str
 // Jobs holds the job statistics of a party that uses workers.
 type Jobs struct {
 	Remote   int64    `json:"remote"`          // jobs whose answer came from a worker
-	Repeated int64    `json:"repeated"`        // attempts without a usable answer
+	Repeated int64    `json:"repeated"`        // requests to workers that got no usable answer
 	Local    int64    `json:"local"`           // jobs that the party has computed itself
 	Wrong    []string `json:"wrong,omitempty"` // workers that have given a wrong answer
 }
@@ -60,7 +61,7 @@ func (m *member) startWorkers(ctx context.Context, outcome *Outcome) (stop func(
 	}
 }
 
-// dryRunWorkers checks the workers in a dry run.
+// dryRunWorkers lists the available workers and tests one of them. It warns if there are none.
 func (m *member) dryRunWorkers(ctx context.Context) error {
 	names, err := FindWorkers(ctx, *m.client.Config.Workers, m.client.Hooks)
 	switch {

@@ -74,9 +74,9 @@ func (f *Folders) LabelsPath(dir string) string {
 	return filepath.ToSlash(labels)
 }
 
-// PointToLabels updates the record in dir with the configured labels file, train_on and alert
-// capacity. Afterwards, the labels link that release 0.3.0 placed in dir is ignored, as is a copy
-// of it restored from a backup.
+// PointToLabels stores the configured labels path, train_on setting and number of alerts in record,
+// and saves it in dir if it changed. The stored path overrides the labels symlink that release
+// 0.3.0 placed in dir, even if restoring a backup has turned that link into a regular file.
 func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 	if record.LabelsFile == f.LabelsPath(dir) && slices.Equal(record.TrainOn, f.Config.Monthly.TrainOn) &&
 		record.Alerts == f.Config.Monthly.Alerts {

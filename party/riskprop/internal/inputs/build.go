@@ -26,9 +26,11 @@ type Builder struct {
 	Options
 	program string // the riskprop binary
 
-	unprepared map[store.Month]error  // why an earlier month could not be prepared in this Build
-	refused    map[store.Month]string // in-memory Record.Refused by month, since dry runs do not save it
-	cleanups   []func()
+	unprepared map[store.Month]error // why an earlier month could not be prepared in this Build
+	// refused holds, by month, the digest of an export that the current mapping cannot read. It
+	// duplicates step.Record.Refused, which a dry run does not save.
+	refused  map[store.Month]string
+	cleanups []func()
 }
 
 // NewBuilder returns a builder that runs program to convert exports. The caller must call Close.
@@ -44,8 +46,9 @@ func (b *Builder) Close() {
 	}
 }
 
-// Build builds the month's data according to next, which must be a Prepare or Reuse step. late
-// indicates that the deadline has passed, which affects the month assigned to undated reports.
+// Build builds the month's data as specified by next, which must be a Prepare or Reuse step. The
+// late flag means that the deadline has passed. It affects the month to which undated reports in
+// the labels are assigned.
 func (b *Builder) Build(ctx context.Context, next step.Step, training Training, late bool) error {
 	clear(b.unprepared)
 	s := &scorer{Options: b.Options, training: training, late: late, earlierFolder: b.earlierFolder}
@@ -122,8 +125,8 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 // HasModelScores reports whether the initial scores in dir come from a model.
 func HasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, config.ReasonsFile)) }
 
-// copyPrepared copies the output of [Builder.prepare] between folders, preferring the unscaled
-// accounts file if there is one.
+// copyPrepared copies the output of [Builder.prepare] between folders. If the original scores were
+// saved in store.UnscaledFile before scaling, that file becomes the copy's accounts file.
 func copyPrepared(from, to string) error {
 	accounts := filepath.Join(from, store.UnscaledFile)
 	if !store.Exists(accounts) {
@@ -188,7 +191,8 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (a
 	return alarms, nil
 }
 
-// TryExport prepares the month's export, and discards the data.
+// TryExport converts the month's export as a test. It returns any alarms and discards the converted
+// data.
 func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) {
 	stage, remove, err := disk.Stage(filepath.Dir(b.Config.Store().DataDir(b.Month)))
 	if err != nil {
@@ -199,8 +203,9 @@ func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) 
 }
 
 // carryOverAcceptance copies the user's acceptance of alarms from old to record, unless record has
-// a new alarm. For an earlier month, an alarm that differs only in its figures is not new. The
-// rebuilt data in dir must have the same export files or payments as the old data.
+// a new alarm. For a month before b.Month, an alarm that differs only in its figures is not new.
+// The caller must ensure that the rebuilt data in dir come from the same export files as the old
+// data, or contain the same payments.
 func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != b.Month
 	isNew := func(a alarm.Alarm) bool {

@@ -14,7 +14,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// readExperience reads the experience files of the month's members, and warns of any other file.
+// readExperience reads the experience files (model summaries) shared by the month's member banks.
+// It warns about the files that it skips.
 func (r *Reader) readExperience() (files []ledger.File, err error) {
 	listed, err := r.listExperience()
 	if err != nil {
