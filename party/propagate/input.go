@@ -45,8 +45,8 @@ func (c Config) sharedCounts() []int {
 	return totals
 }
 
-// withoutEdges returns a copy of s whose ledger has no edges. Rounds after the matching use flows
-// instead.
+// withoutEdges returns a copy of s whose ledger has no edges. Once the edges have been matched,
+// later rounds use agreed.flows instead.
 func (s *setup) withoutEdges() *setup {
 	copied := *s
 	copied.Ledger = &ledger.Ledger{Bank: s.Ledger.Bank, Rules: s.Ledger.Rules, Accounts: s.Ledger.Accounts}

@@ -11,17 +11,19 @@ import (
 	"riskprop/party/parallel"
 )
 
-// mask is the round in which an owner's helpers, the next t members in the roster, encrypt a random
-// mask for each of its packed ciphertexts; see PROTOCOL.md, section 4.4. For each encrypted mask M,
-// the helper broadcasts the residue M mod N and sends the owner the quotient ⌊M/N⌋. The open round
-// then decrypts only masked sums. Each owner also sends itself its shuffle seed.
+// mask is the round that adds random masks to the packed scores, so that the open round decrypts
+// only masked values; see PROTOCOL.md, section 4.4. Each bank (the owner) has t helpers: the next t
+// members in the roster. For each of the owner's packed ciphertexts, a helper encrypts a mask as M,
+// broadcasts the residue M mod N and sends the owner the quotient ⌊M/N⌋. Each owner also sends
+// itself the seed with which it shuffled its accounts.
 type mask struct{ *open }
 
-// helpedOwner returns the owner whose j-th helper is member, or member itself if j is 0.
+// helpedOwner returns the bank for which member encrypts masks as the j-th helper: the bank j
+// places before member in the roster, wrapping around.
 func (s *setup) helpedOwner(member, j int) int { return (member + s.n - j) % s.n }
 
-// maskOf derives this party's mask for owner's i-th packed ciphertext. The transcript binds the
-// mask to that ciphertext, so it is never reused for a different plaintext.
+// maskOf derives this party's mask for owner's i-th packed ciphertext. The derivation includes the
+// transcript, so a mask is never reused for a different plaintext.
 func (a *agreed) maskOf(s *party.Secrets, transcript [32]byte, owner, i int) *big.Int {
 	bound := new(big.Int).Quo(a.Key.N, big.NewInt(int64(a.Key.Threshold)))
 	return sample.Below(s.SessionStream(fmt.Sprintf("mask %x %d %d", transcript, owner, i)), bound)
@@ -69,8 +71,8 @@ func (r *mask) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// encrypt encrypts the masks for p and returns their residues modulo N followed by their quotients.
-// It runs locally, so workers never see the masks.
+// encrypt encrypts the masks for p. It returns M mod N for every resulting ciphertext M, followed
+// by every ⌊M/N⌋. It runs locally, so workers never see the masks.
 func (r *mask) encrypt(s *party.Secrets, p part) []byte {
 	masks := make([]*big.Int, p.end-p.first)
 	for i := range masks {

@@ -18,8 +18,8 @@ type match struct {
 	own       tags  // this party's tags; nil for an auditor
 }
 
-// tagMessages returns the planned tag messages between all members, and a constructor for their
-// collector.
+// tagMessages returns the planned messages in which members send each other their edge tags, and a
+// constructor for the collector that receives them.
 func (s *setup) tagMessages() ([]party.Message, func() party.Collector) {
 	var messages []party.Message
 	for from := range s.n {
@@ -69,7 +69,8 @@ func (t tags) send(peer int, all shared, yield func(party.Chunk, error) bool) bo
 	return true
 }
 
-// Verify checks a peer's tags. It is used only if the caller bypasses the collector.
+// Verify checks a peer's tags. It is called only if the messages bypass the round's
+// [party.Collector], which normally checks them.
 func (r *match) Verify(_ party.Message, data []byte) error {
 	return r.checkTags([]tagPart{{tags: data}})
 }

@@ -12,7 +12,7 @@ import (
 // The neighbourhood method follows edges in both directions and operates on y = x/√d, where x is
 // the account's value and d its degree (the sum of its weights).
 
-// weight converts an arc's amount to its weight in the mean.
+// weight converts an edge's amount to its weight in the mean of an account's source scores.
 func (s *setup) weight(amount fixed.Amount) fixed.Amount {
 	if s.Manifest.Neighbourhood {
 		return amount.Sqrt()
@@ -20,8 +20,8 @@ func (s *setup) weight(amount fixed.Amount) fixed.Amount {
 	return amount
 }
 
-// coefficients returns the weights of an account's old score (keep) and of its sources' mean (take)
-// in step, in units of 2^-weight_bits.
+// coefficients returns the factors in the given step's update rule, new = keep·old + take·(weighted
+// mean of the sources). They are in units of 2^-weight_bits.
 func (s *setup) coefficients(step int, hasIncome bool) (keep, take uint64) {
 	m, one := &s.Manifest, uint64(1)<<s.Manifest.WeightBits
 	switch {
@@ -69,9 +69,9 @@ func (a *agreed) root(account int) fixed.Root {
 	return fixed.RootOf(degree)
 }
 
-// sums returns step's weighted sums for the local accounts in [from, to). In the last step, the
-// range indexes the accounts selected for opening, and withheld accounts get an empty sum, which
-// evaluates to 0.
+// sums returns the weighted sums that update the local accounts in [from, to) in the given step. In
+// the last step, the range indexes the accounts selected for opening, and accounts withheld by
+// min_sources get an empty sum, which evaluates to 0.
 func (a *agreed) sums(step, from, to int) modular.Sums {
 	sums := modular.Sums{Offsets: make([]int, 1, to-from+1)}
 	last := step+1 == a.packing.Steps
@@ -86,8 +86,9 @@ func (a *agreed) sums(step, from, to int) modular.Sums {
 	return sums
 }
 
-// addSum appends the terms for account's old score and its sources to sums. With alert_share, the
-// last step also applies the account's scale.factor.
+// addSum appends to sums the weighted terms for account's old score and for its sources' scores.
+// With alert_share, the last step's weights also include the factor that scaleOf returns for
+// account.
 func (a *agreed) addSum(sums *modular.Sums, step, account int) {
 	incomes := a.flows[step/a.Manifest.Iterations()].incomesOf(account)
 	keep, take := a.coefficients(step, len(incomes) > 0)

@@ -19,14 +19,14 @@ const noiseTerms = 12
 // addNoise adds noise to the outgoing ciphertexts v, where element i belongs to account(i).
 //
 // Each account's noise is the sum of two samples. One is fixed for the session, so it does not
-// average out over the steps. The other is fresh in each step, so an observer who isolates the
-// steps with a chain of accounts cannot cancel the noise.
+// average out over the steps. The other is fresh in each step, so a bank that uses a chain of its
+// own accounts to observe each step's value separately cannot cancel the noise.
 func (a *agreed) addNoise(s *party.Secrets, step int, v *modular.Vector, account func(i int) int) *modular.Vector {
 	if a.Manifest.Noise == 0 {
 		return v
 	}
-	// Sample at the highest precision sent in any step, so that the noise always covers the
-	// low-order bits.
+	// Sample at the precision of the last step, which is the highest, and scale down for earlier
+	// steps. The noise then covers the score's low-order bits in every step.
 	steps := a.packing.Steps
 	sigma := new(big.Int).Lsh(big.NewInt(int64(a.Manifest.Noise)), uint(a.packing.ScaleBits()-a.packing.WeightBits))
 	sigma.Quo(sigma, big.NewInt(schema.ShareUnit))
@@ -50,9 +50,9 @@ func sampleNoise(r io.Reader, sigma *big.Int) *big.Int {
 	return x
 }
 
-// offset returns the integer added to every final value so that noise cannot make it negative. Each
-// step averages values with at most 12σ of added noise, so the total is at most 12σ·steps. Since σ
-// ≤ 1 and no key is large enough for 512 steps, a slot's value stays below 2^14.
+// offset returns the integer added to every final value so that noise cannot make the value
+// negative. Each step contributes at most 12σ of noise, so the offset is 12σ·steps, rounded up.
+// Since σ ≤ 1 and no key is large enough for 512 steps, a value plus the offset stays below 2^14.
 func (s *setup) offset() uint16 {
 	return uint16((noiseTerms*int64(s.Manifest.Noise)*int64(s.packing.Steps) + schema.ShareUnit - 1) / schema.ShareUnit)
 }

@@ -27,10 +27,12 @@ var ErrNoShare = errors.New("the bank was excluded before it had decrypted its o
 // an invalid proof, the others repeat the round in their place until every block is decrypted.
 type open struct {
 	*decryption
-	ciphertexts *modular.Vector     // this party's packed scores; nil for an auditor
-	attempt     int                 // 0 for the open round, k for stand-in.k
-	own         *modular.Vector     // this party's partial decryptions of its own scores; nil if it was excluded
-	received    [][]*modular.Vector // peers' partial decryptions for this party, indexed by block and member
+	ciphertexts *modular.Vector // this party's packed scores; nil for an auditor
+	attempt     int             // 0 in the first open round; k in its k-th repeat, "stand-in.k"
+	// own holds this party's partial decryptions of its own scores. It is nil until the first open
+	// round completes, and stays nil if the party was excluded from that round.
+	own      *modular.Vector
+	received [][]*modular.Vector // peers' partial decryptions for this party, indexed by block and member
 }
 
 func (r *open) Plan() party.Plan {
@@ -61,8 +63,8 @@ func (r *open) Plan() party.Plan {
 	return plan
 }
 
-// assignedTo returns the residues that member must partially decrypt in this round, ordered by
-// owner and then block.
+// assignedTo returns the residues (ciphertexts modulo N) that member must partially decrypt for
+// other members in this round, ordered by owner and then block.
 func (r *open) assignedTo(member int) []byte {
 	var lists [][]byte
 	for owner := range r.n {
@@ -77,7 +79,8 @@ func (r *open) assignedTo(member int) []byte {
 	return slices.Concat(lists...)
 }
 
-// assignedCount returns the number of residues that member must decrypt for members 0 to owners-1.
+// assignedCount returns the number of residues that member must partially decrypt for the other
+// members with roster indexes in [0, owners).
 func (r *open) assignedCount(member, owners int) int {
 	count := 0
 	for owner := range owners {
@@ -109,8 +112,8 @@ func (r *open) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		}
 		parts := append(split(r.self, s.Restored(r.self), len(residues[r.self])/width, width),
 			split(party.Everybody, nil, len(assigned)/width, width)...)
-		// Interleave the two messages. Peers see only the broadcast, and keep waiting as long as it
-		// makes progress.
+		// Interleave the broadcast with the party's message to itself. Peers see only the
+		// broadcast, and may stop waiting if it stalls.
 		slices.SortStableFunc(parts, func(a, b part) int {
 			return cmp.Compare(a.first*len(residues[b.to]), b.first*len(residues[a.to]))
 		})
@@ -139,9 +142,9 @@ func (r *open) partials(residues []byte) *modular.Vector {
 	return r.Key.PartialDecrypt(r.Share, r.residues(residues))
 }
 
-// nonceStream returns the randomness for a proof. Anyone who knows it can recover the key share
-// from the proof. It therefore also depends on the share itself, because an audit grant discloses
-// the party's other session secrets.
+// nonceStream returns the randomness for a proof. Anyone who knows this randomness can recover the
+// key share from the proof. An audit grant discloses the party's other session secrets, so the
+// stream is also derived from the share itself.
 func nonceStream(s *party.Secrets, share *big.Int, statement [32]byte) io.Reader {
 	seed := readSeed(s.Stream(fmt.Sprintf("nonce %x", statement)))
 	return sample.Stream(seal.Derive(share.Bytes(), "riskprop/v1 nonce", seed[:]))
@@ -210,8 +213,8 @@ func (r *open) mergeReceived(in party.Inbox) ([][]*modular.Vector, error) {
 	return received, nil
 }
 
-// done combines the partial decryptions and returns the next round: deal with alert_share,
-// otherwise [Done].
+// done combines the partial decryptions. It returns the deal round if alert_share is set, and
+// [Done] otherwise.
 func (r *open) done(in party.Inbox) (party.Round, error) {
 	var plaintexts []*big.Int
 	var err error

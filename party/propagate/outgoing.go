@@ -59,8 +59,8 @@ func (o *outgoing) score(account int) []byte {
 	return o.scores[int(o.slots[account].position)*o.width():][:o.width()]
 }
 
-// keep stores the scores in data that peers need. data holds the encoded scores of consecutive
-// accounts, starting at first.
+// keep copies the scores that peers need from data to o.scores. The data slice holds the encoded
+// scores of accounts first, first+1, and so on.
 func (o *outgoing) keep(first int, data []byte) {
 	for i := range len(data) / o.width() {
 		if o.slots[first+i].first >= 0 {
@@ -102,7 +102,9 @@ func (o *outgoing) sendAll(s *party.Secrets, current func(accounts []int) *modul
 	for to, accounts := range o.send {
 		parts = append(parts, split(to, s.Restored(to), len(accounts), o.width())...)
 	}
-	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(o.sendOrder(a.to, a.first), o.sendOrder(b.to, b.first)) })
+	slices.SortFunc(parts, func(a, b part) int {
+		return cmp.Compare(o.sendOrder(a.to, a.first), o.sendOrder(b.to, b.first))
+	})
 	rerandomized := func(p part) []byte {
 		accounts := o.unsent(p)
 		account := func(i int) int { return accounts[i] }

@@ -20,10 +20,12 @@ const (
 	Removed          // an edge used in the session is missing
 )
 
-// CompareEdges compares two versions of a party's message to itself in the agree round: now is
-// recomputed from l, and then is the one originally sent. It returns the first added or altered
-// edge; a margin entry has a zero amount. A removed edge cannot be identified, because the log
-// holds only tags.
+// CompareEdges reports how l's interbank edges have changed since a session. The arguments now and
+// then are versions of the party's message to itself in the agree round: the first is recomputed
+// from l, and the second is the original.
+//
+// It also returns the first added or altered edge, whose amount is zero if it is a margin entry. A
+// removed edge cannot be identified, because the log holds only tags.
 func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
 	now, then = now[tagWidth:], then[min(tagWidth, len(then)):] // skip the headers
 	known := make(map[[tagWidth / 2]byte][]byte)

@@ -26,8 +26,9 @@ func split(to int, restored []byte, count, width int) (parts []part) {
 	return parts
 }
 
-// computeParts yields each part with its data, in order. Parts that were not restored are computed
-// concurrently while the caller seals and sends earlier ones; ahead limits the lookahead.
+// computeParts yields each part with its data, in order. Parts that were not restored from the log
+// are computed concurrently while the caller sends earlier ones. The ahead argument limits how many
+// are computed in advance.
 func computeParts(parts []part, ahead int, compute func(part) []byte) iter.Seq2[part, []byte] {
 	return func(yield func(part, []byte) bool) {
 		for i, data := range parallel.Ordered(len(parts), ahead, func(i int) []byte {

@@ -15,25 +15,29 @@ type AlertCount struct {
 	Accounts int    `json:"accounts"` // number of accounts that the bank announced
 	Budget   int    `json:"budget"`   // maximum number of alerts: alert_share of Accounts, rounded up
 	Released int    `json:"released"` // number of scores released, at most Budget
-	Crowded  int    `json:"crowded"`  // accounts, released or not, flagged by the first comparison to exceed Budget
-	Tied     int    `json:"tied"`     // unreleased accounts with nearly the same value as a released one
+	// Crowded is the number of accounts, released or not, that newly qualified when the falling
+	// alert threshold first admitted more accounts than Budget allows. It is 0 if that never
+	// happened.
+	Crowded int `json:"crowded"`
+	Tied    int `json:"tied"` // number of accounts not released because they lost a tie-break
 }
 
-// flags is a round that publicly opens the comparison results for one step of every owner's
-// [ladder.Descent]; see PROTOCOL.md, section 4.6. All parties compute the descents from the log, so
-// an owner cannot choose what is opened.
+// flags is a round that reveals which of each bank's shuffled scores reach a threshold. It is one
+// step of the bank's search for alerts; see [ladder.Descent] and PROTOCOL.md, section 4.6. All
+// parties compute the search state from the log, so a bank cannot choose what is revealed.
 //
-// The round requires all members, because detecting a forged share takes t+1 honest shares. With
-// forged shares, a member could keep every position a candidate until all its bits were revealed.
+// The round requires all members, because detecting a forged share takes t+1 honest shares. By
+// forging shares, a member could keep every score in the search until all the score's bits were
+// revealed.
 type flags struct {
 	*alertState
-	circuit  ladder.Circuit   // zero for an auditor
+	circuit  ladder.Circuit   // this party's shares of the comparison results; zero for an auditor
 	descents []ladder.Descent // state of each owner's alert search
-	step     int              // current descent step, starting at 0
+	step     int              // current step of the alert search, starting at 0
 }
 
-// openingPlan returns the plan of a round in which every member broadcasts its share of a vector
-// with size bytes per bit plane.
+// openingPlan returns the plan of a round in which every member broadcasts its share of a secret
+// bit vector. The size argument is the length of the secret vector in bytes.
 func (r *flags) openingPlan(name string, about party.About, size int) party.Plan {
 	messages := party.EachToAll(r.n, ladder.Word, r.sharing.Planes()*size/ladder.Word)
 	return party.Plan{Name: name, About: about, Phase: Opening, Messages: messages}
@@ -91,8 +95,8 @@ func (r *flags) Next(in party.Inbox) (party.Round, error) {
 // 4.6. Only the owner has the masked values, so only it learns the scores.
 type release struct{ *flags }
 
-// masksSize returns the size, in bytes per bit plane, of the masks opened for members 0 to
-// owners-1.
+// masksSize returns the total size in bytes of the masks revealed for the members with roster
+// indexes in [0, owners).
 func (r *release) masksSize(owners int) (size int) {
 	for _, d := range r.descents[:owners] {
 		size += r.alertValueBits() * ladder.Size(len(d.Chosen))
@@ -122,9 +126,10 @@ func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 }
 
 func (r *release) Next(in party.Inbox) (party.Round, error) {
-	// Votes do not list a member that left without a head, so the voters may have used a share that
-	// is missing here. Aborting gives a malicious party no more power than sending a forged share
-	// would.
+	// A member in in.Lost left without a head on the log, and votes do not list such members as
+	// absent. The voters may therefore have used a share that is missing here, so abort. A
+	// malicious party gains nothing from this, since it could also force an abort by forging a
+	// share.
 	if in.Lost != 0 {
 		return nil, fmt.Errorf("%w: the log may lack a member's share", party.ErrSplit)
 	}

@@ -43,12 +43,16 @@ func (a *agreed) score(account int, joint float64) ledger.Score {
 
 // Report holds a party's statistics and diagnostics for a run.
 type Report struct {
-	Peers        []PeerCounts // matching counts for each other bank
-	Dropped      []int        // ascending ledger indexes of the incoming edges that the matching removed
-	SingleSource int          // number of local accounts that could reveal their single foreign source's score
-	Withheld     int          // number of local scores withheld because they could reveal foreign scores
-	Excluded     []string     // peers that were excluded when the scores were opened
-	Left         []error      // known reasons why excluded members left; see party.Inbox
+	Peers []PeerCounts // matching counts for each other bank
+	// Dropped lists the ledger indexes, in ascending order, of edges that would have contributed to
+	// this bank's scores but were rejected during matching.
+	Dropped []int
+	// SingleSource counts the local accounts whose opened score could reveal a foreign payer's
+	// score: they have foreign payers, but fewer than two with agreed amounts.
+	SingleSource int
+	Withheld     int      // number of local scores withheld because they could reveal foreign scores
+	Excluded     []string // peers that were excluded when the scores were opened
+	Left         []error  // known reasons why excluded members left; see party.Inbox
 	Matching     ledger.Matching
 	Alerts       []AlertCount // every bank's alert statistics, if alert_share is set
 	HubLimit     uint32       // hub limit at the start of the session, even if it has since changed
@@ -79,7 +83,8 @@ func (a *agreed) scoresOf(plaintexts []*big.Int) ([]ledger.Score, error) {
 	return out, nil
 }
 
-// refuse wraps err in a refusal whose public reason reveals nothing about the decrypted values.
+// refuse wraps err in a [party.Refusal], whose Reason is sent to peers and reveals nothing about
+// the decrypted values.
 func (s *setup) refuse(err error) error {
 	return &party.Refusal{Reason: "its scores cannot be opened", Err: fmt.Errorf("decrypting the scores: %w", err)}
 }

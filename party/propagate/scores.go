@@ -10,10 +10,10 @@ import (
 )
 
 // scores is the round for one step, that is, one iteration of one period; see PROTOCOL.md, section
-// 3.2. In scores.z.i, every party computes the input scores for iteration i of period z and sends
-// them to itself. It also sends each peer re-randomized ciphertexts of the scores that the peer
-// needs, in the agreed order. A sourceCollector gathers the incoming scores, from which the next
-// round computes the iteration.
+// 3.2. In the round named "scores.z.i", every party computes the input scores for iteration i of
+// period z and sends them to itself. It also sends each peer re-randomized ciphertexts of the
+// scores that the peer needs, in the agreed order. A sourceCollector gathers the incoming scores,
+// and the next round applies the update rule to them.
 type scores struct {
 	*agreed
 	step     int        // zero-based iteration across all periods; period = step / iterations
@@ -23,8 +23,10 @@ type scores struct {
 // encrypted holds the scores that a party has at the end of a round.
 type encrypted struct {
 	step    int
-	initial []uint64        // this party's plaintext scores; set only in step 0, when sources omits them
-	sources *modular.Vector // this party's encrypted scores, then each peer's, ordered as in flows
+	initial []uint64 // this party's plaintext scores in step 0; nil in later steps
+	// sources holds this party's encrypted scores (except in step 0), followed by each peer's, in
+	// the order defined by agreed.flows.
+	sources *modular.Vector
 }
 
 // update applies one iteration to e and returns the new scores of accounts [from, to), using one
@@ -115,7 +117,8 @@ func (r *scores) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 				return r.embed(len(accounts), func(i int) uint64 { return initial[accounts[i]] })
 			}
 		}
-		for p, data := range computeParts(split(r.self, s.Restored(r.self), r.accounts(), r.ownWidth()), r.ahead(), own) {
+		for p, data := range computeParts(split(r.self, s.Restored(r.self), r.accounts(), r.ownWidth()),
+			r.ahead(), own) {
 			if r.step > 0 {
 				out.keep(p.first, data)
 			}

@@ -7,8 +7,8 @@ import (
 	"riskprop/party/plain"
 )
 
-// selection specifies which of the party's accounts are opened; see PROTOCOL.md, section 3.3. The
-// zero value opens all accounts.
+// selection specifies which of the party's accounts have their final scores opened (decrypted); see
+// PROTOCOL.md, section 3.3. The zero value selects all accounts.
 type selection struct {
 	opened  []int          // accounts to open, ascending; with alert_share, all accounts in shuffled order
 	closed  []ledger.Score // each account's fallback score, used if its joint score is not released
@@ -16,8 +16,8 @@ type selection struct {
 	hubs    ledger.Hubs
 }
 
-// selectAccounts computes the selection from the party's own data, ignoring the edges in dropped,
-// which the matching removed.
+// selectAccounts chooses the accounts to open, using the party's own data. It ignores the edges
+// that matching rejected, whose ledger indexes are listed in dropped.
 func (s *setup) selectAccounts(dropped []int) (chosen selection) {
 	l, options := s.Ledger.Without(dropped), plain.Options{Periods: int(s.Manifest.Periods)}
 	for _, d := range s.Manifest.Delta {

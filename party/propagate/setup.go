@@ -27,7 +27,7 @@ type Config struct {
 	KeyID    [32]byte
 	Share    *big.Int       // this party's decryption key share; nil for an auditor, optional in a replay
 	Ledger   *ledger.Ledger // this party's data; nil for an auditor
-	Workers  job.Runner     // computes randomizers and weighted sums; set by package riskprop, otherwise nil
+	Workers  job.Runner     // optional workers for randomizers and weighted sums; set by package riskprop
 
 	// Ceilings maps each member's name to the maximum number of accounts it may announce. A nil map
 	// disables the check.
@@ -112,7 +112,7 @@ func slotBits(m schema.PropagateManifest) int {
 	switch {
 	case !opensOnlyAlerts(m):
 		return packing.SlotBits()
-	case m.Neighbourhood: // alert factors replace the last step's weights
+	case m.Neighbourhood: // the last step's weights have factorBits fractional bits instead of WeightBits
 		return packing.ScaleBits() - packing.WeightBits + factorBits + Rules(m).AlertBits()
 	}
 	return packing.ScaleBits() + Rules(m).AlertBits()
@@ -211,8 +211,9 @@ func randomizerStreams(secrets *party.Secrets, name func(i int) int) func(i int)
 	return func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("randomizer %d", name(i))) }
 }
 
-// unmark randomizes the Jacobi symbols of v, which could otherwise be used to trace ciphertexts. It
-// does nothing before protocol 6. See randomizerStreams for name.
+// unmark randomizes the Jacobi symbols of the ciphertexts in v, which could otherwise be used to
+// trace them. It does nothing before protocol 6. Element i's randomness is derived from name(i),
+// which must be unique within the round.
 func (s *setup) unmark(secrets *party.Secrets, name func(i int) int, v *modular.Vector) *modular.Vector {
 	if s.signs == nil {
 		return v

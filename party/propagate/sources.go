@@ -1,8 +1,8 @@
 package propagate
 
 // countSources applies min_sources to the accounts selected for opening. It marks and counts the
-// withheld accounts, and counts the remaining ones that could reveal a single foreign source's
-// score.
+// accounts whose scores must be withheld. Among the rest, it counts the accounts whose score could
+// reveal the score of a single foreign payer.
 func (a *agreed) countSources() {
 	least := int(a.Manifest.MinSources)
 	sources := a.Ledger.MatchedSources(a.report.Matching, max(2, least))

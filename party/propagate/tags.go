@@ -13,9 +13,10 @@ import (
 	"riskprop/party/parallel"
 )
 
-// tagWidth is the size in bytes of an edge's two 16-byte keyed tags. The pair tag covers period,
-// source and destination; the amount tag also covers the amount. The amount tag is zero if the
-// rules exclude the edge, so that the peer excludes it too, and marginTag for a margin entry.
+// tagWidth is the combined size in bytes of an edge's two 16-byte keyed tags. The first, the pair
+// tag, is computed from the period, source and destination. The second, the amount tag, also
+// depends on the amount. If the rules exclude the edge, the amount tag is zero, so that the peer
+// excludes the edge too. Otherwise, a margin entry uses marginTag as its amount tag.
 const tagWidth = 32
 
 // isLeftOut reports whether an amount tag marks its edge as excluded by the rules.
@@ -30,7 +31,8 @@ func marginTag() [16]byte { return [16]byte{15: 1} }
 func (s *setup) peerOf(edge ledger.Edge) int {
 	peer, ok := s.Roster.Index(s.Ledger.Peer(edge))
 	if !ok {
-		panic("propagate: an edge of a bank that is not a member") // the ledger was read against the roster
+		// Unreachable: bank names were checked against the roster when the ledger was read.
+		panic("propagate: an edge of a bank that is not a member")
 	}
 	return peer
 }

@@ -33,11 +33,11 @@ func (p *Party) checkConfig() error {
 	return nil
 }
 
-// setDefaultState sets Config.State, if empty, to the identity file's folder, or to the working
-// directory if nothing can be stored there.
+// setDefaultState sets Config.State if it is empty. It prefers the identity file's folder, and
+// falls back to the working directory if that folder cannot store files.
 //
-// Releases up to 0.5.0 defaulted to the working directory, so the rollback and max_runs state files
-// are copied from whichever folder is not chosen.
+// Releases up to 0.5.0 defaulted to the working directory, so either folder may hold state files
+// for the rollback and max_runs checks. These files are copied into the chosen folder.
 func (r *run) setDefaultState() error {
 	c := r.Config // the member's own copy, so it is safe to modify
 	if c.State != "" {
@@ -56,8 +56,9 @@ func (r *run) setDefaultState() error {
 	return nil
 }
 
-// canStoreBeside reports whether path is a regular file in a writable folder. It ignores possibly
-// temporary errors, such as a full disk, which must not relocate the state files.
+// canStoreBeside reports whether path is a regular file in a writable folder. It returns true after
+// a possibly temporary error, such as a full disk, so that such errors do not change where state
+// files are kept.
 func canStoreBeside(path string) bool {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return false

@@ -19,14 +19,15 @@ import (
 // minQuota is the smallest quota in bytes, matching "riskprop log create".
 const minQuota = 10_000_000
 
-// CreateLog creates the streams and consumers of a consortium's log, in the account of nc. One
-// party calls it once, and the log then serves any number of sessions. On a cluster, it has three
-// replicas. An empty name means RISK. quota is the number of bytes that each member may store, which
-// the servers reserve; 0 means no limit. nc is used like [Party.Conn].
+// CreateLog creates the streams and consumers of a consortium's log in nc's NATS account. One party
+// calls it once, and the log then serves any number of sessions. On a cluster, the log has three
+// replicas. If name is empty, the log is named "RISK". The quota is the number of bytes that each
+// member may store, which the servers reserve; 0 means no limit. As with [Party.Conn], nc is left
+// open and unchanged.
 //
-// If the consortium already has this log, CreateLog leaves it as it is, including its quota. It
-// refuses another consortium's log. To change or repair a log that has records, and for the logs of
-// an invitation, use the command riskprop log create.
+// If the consortium already has this log, CreateLog leaves it unchanged, including its quota.
+// CreateLog fails if the log belongs to another consortium. To change or repair a log that has
+// records, or to create an invitation's logs, use "riskprop log create".
 func CreateLog(ctx context.Context, nc *nats.Conn, c *config.Consortium, name string, quota int64) error {
 	name = cmp.Or(name, config.DefaultLog)
 	switch {

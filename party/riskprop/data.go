@@ -18,9 +18,9 @@ import (
 // Data is a bank's accounts and payments. [Dir] and [Records] implement it, and so does
 // [ledger.Files], for CSV text in memory.
 type Data interface {
-	// Read returns the ledger of bank, which is one of banks, under a session's rules. If
-	// rules.Compact is set, the ledger's Edges field is not populated; clear it first if you need
-	// to modify the edges.
+	// Read returns the named bank's ledger, read under a session's rules. The banks argument lists
+	// all members, including that bank. If rules.Compact is set, the ledger's Edges field is not
+	// populated, so set rules.Compact to false if you need to modify the edges.
 	Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
 }
 
@@ -66,9 +66,11 @@ type Account struct {
 type Payment struct {
 	FromBank, From string
 	ToBank, To     string
-	Amount         float64 // read as its shortest decimal form, so round sums to the currency's unit
-	Period         int
-	Kind           string // optional; see Parameters.LeaveOut
+	// Amount is read as the shortest decimal that represents it. Round computed sums to the
+	// currency's smallest unit to remove floating-point error.
+	Amount float64
+	Period int
+	Kind   string // optional; see Parameters.LeaveOut
 }
 
 // Read implements [Data].

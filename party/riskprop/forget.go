@@ -23,7 +23,7 @@ type Erasure struct {
 	Deleted   []ErasedPath     `json:"deleted"`
 	Rewritten []string         `json:"rewritten"` // files from which copies of old outcomes are removed
 	Remaining []RemainingPath  `json:"remaining"`
-	Training  []string         `json:"training,omitempty"` // newly forgotten months that the next model could train on
+	Training  []string         `json:"training,omitempty"` // newly forgotten months that are lost as training data
 }
 
 // ErasedPath is a file that [Forget] deletes, or a folder from which it deletes riskprop's files.
@@ -47,16 +47,16 @@ type RemainingPath struct {
 	Kind  string `json:"kind"`
 	Lines []int  `json:"lines,omitempty"`
 
-	// Undated counts the labels whose month is unknown, and Problems locates the first 20
-	// unreadable lines. Both may also concern forgotten months.
+	// For the labels file, Undated counts the labels whose month is unknown, and Problems
+	// identifies the first 20 unreadable lines. Such lines may also concern forgotten months.
 	Undated  int      `json:"undated,omitempty"`
 	Problems []string `json:"problems,omitempty"`
 }
 
-// Forget deletes the files that riskprop wrote at a bank for months, or only lists them if dryRun
-// is set. It skips months on hold, and fails if a month is still open. It records the months before
-// deleting, so that they never run again and any later call completes an interrupted deletion. It
-// is exported for riskprop's own commands.
+// Forget deletes the files that riskprop wrote at a bank for the given months, or only lists them
+// if dryRun is set. It skips months on hold, and fails if the bank has yet to finish one of the
+// months. It marks the months as forgotten before deleting, so that they never run again and a
+// later call can complete an interrupted deletion. It is exported for riskprop's own commands.
 func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, error) {
 	earlier, err := c.Forgotten()
 	if err != nil {
@@ -106,8 +106,8 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	return e, err
 }
 
-// trainingMonths returns the months with data or an export on which the bank's next model can
-// train.
+// trainingMonths returns the months that the bank's next model can train on: the recent months for
+// which prepared data or an export exists.
 func (m *Month) trainingMonths() (months []string) {
 	if m.Config.Invitation == nil || m.Config.Monthly == nil || !m.Config.Monthly.Learn {
 		return nil
@@ -122,8 +122,8 @@ func (m *Month) trainingMonths() (months []string) {
 	return months
 }
 
-// checkClosed returns an error if any of months is open, or is needed as history by an unfinished
-// session that cannot be retried.
+// checkClosed returns an error if the bank has yet to finish one of the given months, or if an
+// unfinished session that cannot be retried still needs their data.
 func (m *Month) checkClosed(months config.Forgotten) error {
 	if m.Config.Invitation == nil {
 		return nil
@@ -151,8 +151,9 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 	return nil
 }
 
-// markForgotten records months as forgotten. It locks the months that have files to delete, so that
-// no invocation is working on them; later invocations refuse a forgotten month.
+// markForgotten records the given months as forgotten. It first locks each month that has files to
+// delete, to ensure that no other invocation is working on it. Later invocations refuse to run a
+// forgotten month.
 func (m *Month) markForgotten(months config.Forgotten, items []store.Item) error {
 	locked := make(map[store.Month]bool)
 	for _, item := range items {
@@ -169,8 +170,8 @@ func (m *Month) markForgotten(months config.Forgotten, items []store.Item) error
 	return store.Write(m.files().ForgottenFile(), months.Marshal())
 }
 
-// describeErasure sorts items into deleted and remaining paths, and adds the margin files and
-// exports that concern months.
+// describeErasure classifies items as deleted or remaining. It also lists as remaining the margin
+// files and exports that concern the given months.
 func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Erasure {
 	e := &Erasure{Forgotten: months, Deleted: []ErasedPath{}, Rewritten: []string{}, Remaining: []RemainingPath{}}
 	leave := func(kind string, paths ...string) {

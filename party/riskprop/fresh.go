@@ -14,8 +14,8 @@ import (
 )
 
 // hasBegun reports whether the watermark file or the log shows that this member has begun the
-// session. The connection timeout is short, so that stale data are rejected promptly even if the
-// log is unreachable.
+// session. It uses a short connection timeout, so that an unreachable log does not hold up the
+// caller's rejection of stale data.
 func (r *run) hasBegun(ctx context.Context) bool {
 	if store.Exists(r.watermarkFile().Path) {
 		return true

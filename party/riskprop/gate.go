@@ -15,14 +15,15 @@ import (
 	"riskprop/schema"
 )
 
-// scoreGate authorizes a party's writes up to its first score. It calls the run's guard in each
-// round, and allows no score until the run has been recorded on disk and counted against max_runs.
+// scoreGate authorizes a party's writes to the log until the party sends its first score. It calls
+// run.guard in each of these rounds, and allows no score until the run has been recorded on disk
+// and counted against max_runs.
 type scoreGate struct {
 	run     *run
 	log     bus.Log
 	machine *party.Machine
 
-	nextRound  int      // earlier rounds have already been approved
+	nextRound  int      // first round that run.guard has not yet approved
 	scoreRound int      // first round that sends scores; 0 until it begins
 	own        sent.Run // this run's history entry; set when scoreRound begins
 	open       bool     // the run has been recorded, so scores may be sent
@@ -39,9 +40,10 @@ func (g *scoreGate) observe(e node.Event) {
 	g.run.show(e)
 }
 
-// admit returns an error if a record must not be written. It advances the watermark after calling
-// the guard, so that a refusal leaves no trace, and before counting the run, so that a detected
-// rollback does not use up a run.
+// admit returns an error if a record must not be written. The order of its steps matters. It calls
+// run.guard before advancing the watermark, so that a refusal leaves no trace. It advances the
+// watermark before counting the run against max_runs, so that a detected rollback does not use up a
+// run.
 func (g *scoreGate) admit(ctx context.Context, subject string, data []byte, w *sent.Watermark) error {
 	round := g.machine.Number()
 	if g.open || round < g.nextRound || g.isAbort(subject, data) {
@@ -74,7 +76,9 @@ func (g *scoreGate) callGuard(scores bool) error {
 // admitScores checks and records the run before this process's first write in or after scoreRound.
 func (g *scoreGate) admitScores(ctx context.Context, w *sent.Watermark) error {
 	r := g.run
-	if g.machine.Number() > g.scoreRound { // the scores are already signed, perhaps by an earlier release
+	// Past scoreRound, the scores have already been signed and sent, perhaps by an older version of
+	// riskprop, so it is too late to refuse the run.
+	if g.machine.Number() > g.scoreRound {
 		if err := w.Advance(g.machine); err != nil {
 			return err
 		}
@@ -100,8 +104,9 @@ func (g *scoreGate) admitScores(ctx context.Context, w *sent.Watermark) error {
 	return r.beforeScores()
 }
 
-// isResuming reports whether this run already has a score on the log. Parts are unsigned, so the
-// party's local state must also show that it reached scoreRound.
+// isResuming reports whether this party has already written a score to the log in this run. Parts
+// on the log are unsigned and could be forged, so the party's local state must also show that it
+// reached scoreRound.
 func (g *scoreGate) isResuming(ctx context.Context, w *sent.Watermark) (bool, error) {
 	r := g.run
 	h, err := sent.ReadHistory(r.Config, g.own.Covers, nil)
@@ -111,9 +116,9 @@ func (g *scoreGate) isResuming(ctx context.Context, w *sent.Watermark) (bool, er
 	return r.limit().HasParts(ctx, g.log, r.logSession(), g.scoreRound)
 }
 
-// claimRun records own in the bank's run history, or fails if that would exceed max_runs. Any
-// unrecorded earlier runs are recorded first, so that concurrent processes compete for the same
-// sequence number.
+// claimRun records the current run, own, in the bank's run history, or fails if that would exceed
+// max_runs. Any unrecorded earlier runs are recorded first, so that concurrent processes try to
+// create the same numbered file and only one succeeds.
 func (r *run) claimRun(own sent.Run, logged []sent.Run) error {
 	for own.Covers != "" {
 		h, err := sent.ReadHistory(r.Config, own.Covers, logged)

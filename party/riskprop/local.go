@@ -47,7 +47,7 @@ type Local struct {
 // is set.
 type LocalOutcome struct {
 	Results      map[string]*analysis.Result
-	SingleSource map[string]int   // number of accounts whose score may reveal that of their only foreign payer
+	SingleSource map[string]int   // number of accounts whose score may reveal a foreign payer's score
 	BytesWritten map[string]int64 // bytes written to the log
 	Search       *keygen.Stats    // key generation statistics
 

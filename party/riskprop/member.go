@@ -16,7 +16,7 @@ import (
 	"riskprop/schema"
 )
 
-// member holds a bank's unlocked identity and connections. It is shared by a month's runs.
+// member holds a bank's unlocked identity and connections. The runs for one month share a member.
 type member struct {
 	client   *client.Client
 	identity *party.Identity
@@ -29,15 +29,15 @@ type member struct {
 	workers job.Runner // nil without workers
 }
 
-// openMember loads the party's identity. A non-nil consortium overrides the latest one in the
-// configuration.
+// openMember loads the party's identity. If consortium is not nil, it is used instead of the
+// consortium that the configuration specifies.
 func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (*member, error) {
 	if err := p.checkConfig(); err != nil {
 		return nil, err
 	}
 	manifest, _ := p.Session.Propagation()
 	log := p.Config.Log
-	if manifest.OwnKey() { // a session that reuses a key must stay on that key's log
+	if manifest.OwnKey() { // other sessions reuse a key, and must use the log on which it was generated
 		log = p.Config.LogOf(config.Month(manifest))
 	}
 	settings := p.Config.OnLog(cmp.Or(log, config.DefaultLog))
@@ -94,8 +94,8 @@ func (m *member) connect(ctx context.Context, retryFor time.Duration) (disconnec
 	}, nil
 }
 
-// hasPassed reports whether at is in the past by both the local clock and, if available, the log's
-// clock. Package node applies the same rule.
+// hasPassed reports whether the given time has passed according to both the local clock and, if
+// available, the log server's clock. Package node applies the same rule.
 func (m *member) hasPassed(ctx context.Context, at time.Time) bool {
 	passed := time.Now().After(at)
 	if !passed || m.logTime == nil {
