@@ -15,9 +15,9 @@ import (
 // sections 2.6 and 2.7; [BF97, section 3]). Every party raises the test bases to its piece of the
 // exponent (N-p-q+1)/4 and broadcasts the powers.
 //
-// The type implements two rounds. "biprime" tests the moduli that survived trial division with base
-// 4, which rejects nearly all bad ones. "confirm" retests the rest with enough bases, derived from
-// the transcript, for an error probability of 2^-κ.
+// The type implements two rounds. "biprime" applies a single test, with base 4, to the moduli that
+// survived trial division. This rejects nearly all bad moduli. "confirm" retests the rest with
+// enough bases, derived from the transcript, for an error probability of at most 2^-κ.
 type biprimality struct {
 	*setup
 	stats     Stats

@@ -10,19 +10,20 @@ import (
 	"riskprop/schema"
 )
 
-// candidates is the round in which every party derives its additive pieces of p and q from its
-// shares of the sieved residues, and secret-shares them over a field larger than N (PROTOCOL.md,
-// section 2.4; [BF97, section 2]). It also shares zero with degree 2t, to mask the product of
-// shares in the next round. A party sends the pieces themselves only to itself.
+// candidates is the round in which every party generates its additive pieces of the candidate
+// primes p and q from the output of the sieve. It secret-shares the pieces over a field larger than
+// N (PROTOCOL.md, section 2.4; [BF97, section 2]). It also shares zero with degree 2t, to mask the
+// product of shares in the moduli round. A party sends the pieces themselves only to itself.
 type candidates struct {
 	*setup
-	// units holds this party's shares of the last two units. Each list alternates between p and q,
-	// and is empty for an auditor.
+	// units holds this party's shares of the sieve's units modulo M, as two lists that remain to be
+	// multiplied together. Each list has an entry for each candidate's p, followed by one for its
+	// q. The lists are empty for an auditor.
 	units [][]*big.Int
 }
 
-// Offsets of a candidate's elements within a message. The pieces appear only in the message that a
-// party sends to itself.
+// Offsets of one candidate's values within a message. pieceP and pieceQ appear only in the message
+// that a party sends to itself.
 const (
 	shareP = iota
 	shareQ
@@ -69,8 +70,8 @@ func (r *candidates) share(out shareLists, stream io.Reader, secret *big.Int, de
 	out.add(shamir.Share(stream, secret, degree, r.n, r.form.Field), r.fieldWidth)
 }
 
-// residues returns this party's additive pieces b_i of the sieved residues modulo M. They are 0 for
-// parties numbered above 2t+1.
+// residues returns this party's additive piece b_i of p mod M and of q mod M, for each candidate.
+// The pieces are 0 for all but the first 2t+1 parties.
 func (r *candidates) residues(self int) []*big.Int {
 	residues := mulMod(r.units[0], r.units[1], r.form.M)
 	lambda := new(big.Int)

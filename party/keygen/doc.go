@@ -21,13 +21,13 @@
 //	prove          publish verification keys, which show that any t+1 parties can decrypt
 //
 // The rounds from sieve to confirm form one attempt, which handles a batch of candidates (p, q).
-// Attempts repeat until a modulus is found, and they overlap: type search runs up to two of these
-// rounds at once, under the name of one. For example, the second batch's sieve shares are sent in a
-// round named moduli.
+// Attempts repeat until a modulus is found. They overlap: one round can both test a batch and
+// prepare the next, and is then named after the test. For example, the second batch's sieve shares
+// are sent in a round named moduli.
 //
-// A round keeps only the state that later rounds need. A party sends its pieces of p and q to
-// itself, sealed, and computes its key share from the sealed messages it receives, so both survive
-// a restart.
+// A party's pieces of p and q are its summands in p = Σ p_i and q = Σ q_i. It sends them to itself,
+// sealed, and computes its key share from the sealed messages it receives, so both can be recovered
+// from the log after a restart. A round keeps only the state that later rounds need.
 //
 // # Public values
 //

@@ -9,7 +9,7 @@ import (
 	"riskprop/schema"
 )
 
-// Done is the final round: the session's result.
+// Done is the final state of a key generation, and holds its result.
 type Done struct {
 	party.Ended
 	Key   *paillier.Key

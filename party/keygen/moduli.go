@@ -30,7 +30,7 @@ type modulus struct {
 	pieces [2]*big.Int
 }
 
-// withStats returns a copy of r whose statistics are stats plus this batch.
+// withStats returns a copy of r that holds the given totals, increased to include r's batch.
 func (r *moduli) withStats(stats Stats) *moduli {
 	counted := *r
 	counted.stats = stats
@@ -96,7 +96,7 @@ func (r *moduli) Next(in party.Inbox) (party.Round, error) {
 }
 
 // open interpolates the modulus of every candidate. It returns an error if a modulus does not have
-// the required form, or if the values of more than 2t+1 parties do not lie on one polynomial.
+// the required form, or if the parties' values do not lie on one polynomial of degree 2t.
 func (r *moduli) open(values [][]*big.Int) ([]*big.Int, error) {
 	ns := combine(values[:r.multipliers()], shamir.Lagrange(shamir.Points(r.multipliers()), r.form.Field), r.form.Field)
 	for c, n := range ns {

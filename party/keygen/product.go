@@ -16,10 +16,10 @@ type product struct {
 	*derivation
 	pass      int      // 1 before the rescale round, 2 after it
 	phi, beta *big.Int // this party's shares of φ(N) and β; nil for an auditor
-	piece     *big.Int // this party's β_i; nil in pass 2 and for an auditor
+	piece     *big.Int // β_i, this party's additive piece of β; nil in pass 2 and for an auditor
 }
 
-// roundName returns name, with the suffix ".2" in the second pass.
+// roundName appends ".2" to name if pass is 2.
 func roundName(name string, pass int) string {
 	if pass == 2 {
 		return name + ".2"

@@ -12,8 +12,8 @@ import (
 
 // prove is the round in which every party broadcasts its verification key, which is v raised to its
 // key share (PROTOCOL.md, section 2.12; [Sho00]). The base is v = y^N mod N, where y is derived
-// from the transcript. Combining any t+1 verification keys must recover the N-th root y, which
-// shows that any t+1 parties can decrypt.
+// from the transcript. Combining any t+1 verification keys must yield ±y^-1. Decryption computes
+// N-th roots in the same way, so this shows that any t+1 parties can decrypt.
 type prove struct {
 	*derivation
 	params paillier.Params // public key, still without the verification keys
@@ -21,7 +21,8 @@ type prove struct {
 }
 
 // newProve returns the prove round, after computing the key share and all public parameters except
-// the verification keys. The randomizer h_s [DJN10] and y are derived from the transcript.
+// the verification keys. The parameters HS (the randomizer base of [DJN10]) and Y are derived from
+// the transcript.
 func newProve(d *derivation, published []*big.Int, sum *big.Int, in party.Inbox) *prove {
 	unit := func(label string) *big.Int {
 		return sample.Unit(sample.Hash("riskprop/v1 "+label, in.Transcript[:], d.math.N.Bytes()), d.math.N)

@@ -16,7 +16,9 @@ import (
 // of degree t by combining the shares it receives with Lagrange coefficients [GRR98, section 3].
 type reduce struct {
 	*setup
-	units [][]*big.Int // this party's shares, one list per remaining unit; empty lists for an auditor
+	// units holds this party's shares of the sieve's units modulo M, one list for each factor still
+	// to be multiplied. The lists are empty for an auditor.
+	units [][]*big.Int
 }
 
 // afterSieve returns the next round for multiplying the shared units: candidates if two units
@@ -28,7 +30,7 @@ func (s *setup) afterSieve(units [][]*big.Int) party.Round {
 	return &reduce{s, units}
 }
 
-// pairs returns the number of pairs that this round multiplies.
+// pairs returns the number of pairs of lists in r.units that this round multiplies.
 func (r *reduce) pairs() int { return len(r.units) / 2 }
 
 func (r *reduce) Plan() party.Plan {
@@ -77,7 +79,7 @@ func (r *reduce) Next(in party.Inbox) (party.Round, error) {
 	return r.afterSieve(left), nil
 }
 
-// mulMod multiplies two lists element by element.
+// mulMod returns the element-wise product of a and b modulo m.
 func mulMod(a, b []*big.Int, m *big.Int) []*big.Int {
 	products := make([]*big.Int, len(a))
 	for k := range a {

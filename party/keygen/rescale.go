@@ -8,13 +8,14 @@ import (
 	"riskprop/schema"
 )
 
-// rescale is the round in which every party replaces its β_i by β_i·(Δ·θ)^-1 mod N and shares the
-// result (PROTOCOL.md, section 2.11). The product and theta rounds then run again. After this
-// second pass, θ is Δ^-1 mod N for every key, which saves one exponentiation per decryption.
+// rescale is the round in which every party multiplies its piece of the random mask β by (Δ·θ)^-1
+// mod N, where Δ = n!, and shares the result (PROTOCOL.md, section 2.11). The product and theta
+// rounds then run again. After this second pass, θ is Δ^-1 mod N for every key, which saves one
+// exponentiation per decryption.
 type rescale struct {
 	*derivation
 	theta      *big.Int
-	phi, piece *big.Int // this party's share of φ(N), and its β_i; nil for an auditor
+	phi, piece *big.Int // this party's share of φ(N) and additive piece of β; nil for an auditor
 }
 
 func (r *rescale) Plan() party.Plan {

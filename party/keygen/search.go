@@ -14,15 +14,15 @@ import (
 //	sieve  candidates  moduli   biprime               the first batch
 //	                   sieve    candidates  moduli    the second, …
 //
-// With t = 1, an attempt thus takes two rounds instead of four. With t > 1, preparation also
-// includes sieve-reduce rounds, so the next test may have to wait for it. The cost is one wasted
-// batch: once a modulus is found, the next batch is dropped without publishing its moduli. A search
-// round is named after its test step, or after its preparation step if no test is running.
+// With t = 1, an attempt thus typically takes two rounds instead of four. With t > 1, preparation
+// also includes sieve-reduce rounds, so the next test may have to wait for it. The overlap wastes
+// one batch: once a modulus is found, the next batch is dropped without publishing its moduli. A
+// search round is named after its test step, or after its preparation step if no test is running.
 type search struct {
 	*setup
 	stats   Stats       // totals for the batches tested so far
 	test    party.Round // current batch's round (moduli or biprimality); nil if no test is running
-	prepare party.Round // next batch's round (sieve, reduce or candidates); moduli once it is ready
+	prepare party.Round // next batch's round: sieve, reduce or candidates, or a moduli round waiting to start
 }
 
 // newAttempt returns a search that starts from scratch, with no batch prepared or under test.

@@ -29,9 +29,9 @@ type Stats struct {
 	Tested     int `json:"tested"`     // moduli that passed the trial division and were tested for biprimality
 }
 
-// Start returns the first round of a key generation for an auditor, or for a test. A member needs
-// fresh randomness; see [NewMachine]. Start returns an error if the manifest is not valid for the
-// roster.
+// Start returns the first round of a key generation for an auditor, or for a test. Members must use
+// [NewMachine] instead, to supply fresh randomness. Start returns an error if the manifest is not
+// valid for the roster.
 func Start(manifest schema.KeygenManifest, roster *schema.Roster) (party.Round, error) {
 	return start(manifest, roster, [freshSize]byte{})
 }

@@ -11,8 +11,9 @@ import (
 	"riskprop/schema"
 )
 
-// share is the round in which every party secret-shares its piece of φ(N) and a random β_i over the
-// integers with degree t (PROTOCOL.md, section 2.8; [TNO19]). Each party also sends β_i to itself.
+// share is the round in which every party secret-shares its additive pieces of φ(N) and of a random
+// mask β, over the integers and with degree t (PROTOCOL.md, section 2.8; [TNO19]). Each party also
+// sends itself β_i, its piece of β, which it needs in the rescale round.
 type share struct {
 	*derivation
 	pieces [2]*big.Int // this party's pieces of p and q; nil for an auditor
@@ -51,7 +52,7 @@ func (r *share) Plan() party.Plan {
 	messages := party.EachToEach(r.n, r.n, r.shareWidth(), 2)
 	for i, message := range messages {
 		if message.From == message.To {
-			messages[i].Min, messages[i].Max = 3, 3 // the two shares, followed by β_i
+			messages[i].Min, messages[i].Max = 3, 3 // shares for φ(N) and β, then the sender's own piece of β
 		}
 	}
 	return r.plan("share", about, messages)

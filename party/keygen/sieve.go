@@ -8,10 +8,11 @@ import (
 	"riskprop/schema"
 )
 
-// sieve is the round in which parties 1 to t+1 share random units modulo M with degree t, one for
-// each candidate's p and one for its q (PROTOCOL.md, section 2.2; [MWB99, section 3]). The product
-// of the units is also a unit, so none of the small primes that make up M divides it. If all t+1
-// parties follow the protocol, no t parties know the product.
+// sieve is the round that ensures that candidate primes are coprime to M, a product of small primes
+// (PROTOCOL.md, section 2.2; [MWB99, section 3]). For each candidate prime, parties 1 to t+1 each
+// share a random unit modulo M with degree t. The product of these units is also a unit, and
+// becomes the candidate's residue modulo M. If all t+1 parties follow the protocol, no t parties
+// know it.
 type sieve struct{ *setup }
 
 func (r *sieve) Plan() party.Plan {

@@ -13,14 +13,14 @@ import (
 
 // theta is the round in which every party broadcasts S_i mod N, where S_i is the sum of the shares
 // it received in the product round (PROTOCOL.md, section 2.10; [TNO19]). The S_i are a degree-t
-// sharing of Δ⁴·φ(N)·β over the integers. Interpolating them modulo N reveals θ, in which the
-// random β masks φ(N). If θ is not a unit, N fails the last condition of [BF97] and the search
-// resumes.
+// sharing of Δ⁴·φ(N)·β over the integers, with Δ = n!. Interpolating them modulo N reveals θ, in
+// which the random β masks φ(N). If θ is not a unit, N is discarded and the search resumes. This
+// enforces the condition gcd(N, p+q-1) = 1 of [BF97].
 type theta struct {
 	*derivation
 	pass       int
-	phi, piece *big.Int // this party's share of φ(N), and its β_i, kept for the rescale round
-	sum        *big.Int // this party's S_i; nil for an auditor
+	phi, piece *big.Int // this party's share of φ(N) and additive piece of β, for the rescale round
+	sum        *big.Int // S_i, the sum of the shares received in the product round; nil for an auditor
 }
 
 // width returns the width of a number modulo N, in bytes.

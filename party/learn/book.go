@@ -22,14 +22,14 @@ type flow struct {
 	other  uint32
 	count  float32
 	amount float64
-	time   float64 // between 0 and clock.span; NaN for own funds that have no day
+	time   float64 // days or periods since the start of the data; NaN for own funds with no day value
 }
 
 // meanAmount returns the mean amount per payment.
 func (f flow) meanAmount() float64 { return f.amount / float64(f.count) }
 
-// account holds an account's payments by direction, sorted by counterparty. Own funds appear as
-// incoming payments from the account itself.
+// account holds an account's payments by direction, sorted by counterparty. Own funds, such as cash
+// deposits, appear as incoming payments from the account itself.
 type account struct {
 	number uint32
 	flows  [2][]flow
@@ -63,8 +63,8 @@ func newBook(p *ledger.Payments) *book {
 	return b
 }
 
-// newPage builds the page for accounts in [from, to). rows maps each account to its indices in
-// list.
+// newPage builds the page for accounts in [from, to). rows gives the indices in list of each
+// account's payments.
 func (b *book) newPage(list []ledger.Payment, rows parallel.Groups, from, to uint32) page {
 	size := 0
 	for number := from; number < to; number++ {
@@ -123,8 +123,9 @@ func (b *book) account(i int) account {
 	return account{uint32(i), [2][]flow{in: p.flows[at[0]:at[1]], out: p.flows[at[1]:at[2]]}}
 }
 
-// isMass reports whether other is a mass counterparty: one that is unnamed or widely used. Its
-// payments are counted separately because they would dominate the features.
+// isMass reports whether the given counterparty is unnamed or deals with many of the bank's
+// accounts, as a card processor does. Payments with such "mass" counterparties are counted
+// separately because they would dominate the features.
 func (b *book) isMass(other uint32) bool {
 	return other == b.nobody || behaviour.WidelyUsed(b.reach[other], b.nobody)
 }

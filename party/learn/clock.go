@@ -15,8 +15,9 @@ type extent struct{ first, last float64 }
 func (e extent) span() float64   { return e.last - e.first }
 func (e extent) middle() float64 { return (e.first + e.last) / 2 }
 
-// extentOf returns the range of column's values over list. It ignores NaNs and outliers, which are
-// values that lie outside the middle 98 % by more than a quarter of that interval's width.
+// extentOf returns the range of column(p) over the payments in list, ignoring NaNs and outliers. An
+// outlier lies outside the interval from the 1st to the 99th percentile by more than a quarter of
+// that interval's width.
 func extentOf(list []ledger.Payment, column func(ledger.Payment) float64) extent {
 	const stride = 1 << 14
 	counts := slices.Concat(parallel.Map(len(list), stride, func(from, to int) []valueCount {
@@ -31,7 +32,9 @@ func extentOf(list []ledger.Payment, column func(ledger.Payment) float64) extent
 		n += r.count
 	}
 	middle := extent{valueAt(counts, n/100), valueAt(counts, n-1-n/100)}
-	counts = slices.DeleteFunc(counts, func(r valueCount) bool { return math.Abs(r.value-middle.middle()) > 0.75*middle.span() })
+	counts = slices.DeleteFunc(counts, func(r valueCount) bool {
+		return math.Abs(r.value-middle.middle()) > 0.75*middle.span()
+	})
 	return extent{counts[0].value, counts[len(counts)-1].value}
 }
 
@@ -76,16 +79,17 @@ func ordinal(d ledger.Date) float64 {
 	return float64(d/10000*372 + d/100%100*31 + d%100)
 }
 
-// calendarMonth converts a day number from ordinal to a sequential month number.
+// calendarMonth converts a day number, as returned by [ordinal], to a sequential month number.
 func calendarMonth(day float64) int { return int(day-1) / 31 }
 
-// covers reports whether date d belongs to the export whose day numbers span e. An export that
-// contains a whole calendar month is taken to cover whole months, regardless of which days have
-// payments.
+// covers reports whether date d belongs to an export, where e is the range of the export's payment
+// dates (see [ordinal]). If e includes a whole calendar month, it is rounded to month boundaries.
+// Otherwise d must be in the month of e's midpoint, or within a few days of e and in a month that e
+// overlaps.
 func (e extent) covers(d ledger.Date) bool {
 	const (
 		idle   = 3  // days without payments tolerated at either end of an export
-		margin = 10 // days an export may extend into an adjacent month without covering it
+		margin = 10 // an export must extend more than this many days into a month to cover it
 	)
 	day := ordinal(d)
 	named := calendarMonth(day)
@@ -100,7 +104,7 @@ func (e extent) covers(d ledger.Date) bool {
 type clock struct {
 	column      string // time column: "day", "period", or "" if neither varies (all times are then 0)
 	first, span float64
-	soon, quick float64 // long and short time windows for detecting pass-through payments
+	soon, quick float64 // long and short limits on the delay between receiving money and passing it on
 	monthly     float64 // factor that normalizes a total to 30 days; 1 unless column is "day"
 }
 
@@ -125,5 +129,5 @@ func (c clock) when(p ledger.Payment) float64 {
 	return 0
 }
 
-// rate normalizes a total count or amount by c.monthly and puts it on a log scale.
+// rate scales a total count or amount by c.monthly, and returns log(1+x) of the result.
 func (c clock) rate(total float64) float64 { return ln(total * c.monthly) }

@@ -14,7 +14,9 @@ type describer struct {
 	*book
 	emit func(side, name string, value float64)
 
-	rows, edges [2][]flow // current account's flows by direction, excluding mass counterparties (see isMass)
+	// rows and edges hold the current account's payments by direction, individually and summed per
+	// counterparty. Both exclude unnamed and widely used counterparties.
+	rows, edges [2][]flow
 	times       []float64 // scratch buffer, reused across accounts
 	matcher
 }
@@ -53,7 +55,7 @@ func (d *describer) describe(a account) {
 		}
 		funds += f.amount
 		if !math.IsNaN(f.time) {
-			d.rows[in] = append(d.rows[in], f) // include cash deposits in pass-through detection
+			d.rows[in] = append(d.rows[in], f) // cash deposits can also be passed on; see describePassThrough
 		}
 	}
 	d.emit("", behaviour.OwnFunds, d.rate(funds))
@@ -66,7 +68,8 @@ func (d *describer) describe(a account) {
 }
 
 // splitFlows fills d.rows and d.edges with a's payments in one direction, skipping own funds.
-// Payments with mass counterparties are instead totalled and emitted as separate features.
+// Payments with unnamed or widely used counterparties are instead totalled and emitted as separate
+// features.
 func (d *describer) splitFlows(side string, direction int, a account) {
 	var mass, massCount float64
 	// Preallocate, since repeated growth would leave several copies of a busy account's rows in
@@ -154,8 +157,8 @@ func (d *describer) describePassThrough(paid float64) {
 	}
 }
 
-// densest returns the largest number of times that fall in any interval of length window. It sorts
-// times in place.
+// densest returns the maximum number of timestamps that fit in one window of the given length. It
+// sorts times in place.
 func densest(times []float64, window float64) (most int) {
 	slices.Sort(times)
 	for last, time := range times {
@@ -195,9 +198,9 @@ type matcher struct {
 	generation int // incremented to invalidate the entries in latest without clearing them
 }
 
-// passed returns the count and total amount of the outgoing flows that match an incoming flow. A
-// match arrives at most window earlier and has a mean amount at most five buckets away. The flows
-// must be sorted by time.
+// passed returns the count and total amount of the outgoing flows that appear to pass on an
+// incoming flow. Such a flow follows the incoming one within the given time window, and their mean
+// amounts differ by at most five buckets (about 10 %). The flows must be sorted by time.
 func (m *matcher) passed(flows [2][]flow, window float64) (n, sum float64) {
 	const near = 5
 	bucket := func(f flow) int { return max(near, min(len(m.latest)-near-1, int(50*(40+math.Log(f.meanAmount()))))) }

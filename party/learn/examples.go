@@ -41,8 +41,8 @@ func (e example) detached() example {
 // position locates an example in a [History]: the accounts of all months are numbered in sequence.
 type position uint32
 
-// class lists the reported or the unreported examples. It omits their features, so each takes only
-// 12 bytes.
+// class lists the examples of one training class, either reported or unreported accounts. It does
+// not store their features, so each example takes only 12 bytes.
 type class struct {
 	positions []position
 	hashes    []idHash
@@ -50,16 +50,17 @@ type class struct {
 
 func (c *class) size() int { return len(c.positions) }
 
-// monthRange returns bounds such that positions[from:to] are in month k. positions must be sorted.
+// monthRange returns the bounds for which positions[from:to] holds the positions in month k. The
+// slice must be sorted.
 func (h *History) monthRange(positions []position, k int) (from, to int) {
 	from, _ = slices.BinarySearch(positions, h.starts[k])
 	to, _ = slices.BinarySearch(positions, h.starts[k+1])
 	return from, to
 }
 
-// eachMonth loads each month that contains any of the sorted positions, one at a time, and calls
-// do. In each call, positions[from:to] are in that month, and at(i) returns the example at
-// positions[i].
+// eachMonth loads, one at a time, the months that contain any of positions, which must be sorted.
+// For each month it calls do(from, to, at), where positions[from:to] are in that month and at(i)
+// returns the example at positions[i].
 func (h *History) eachMonth(positions []position, do func(from, to int, at func(i int) example)) error {
 	for k, m := range h.months {
 		from, to := h.monthRange(positions, k)

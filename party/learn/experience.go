@@ -9,17 +9,17 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
-// Epsilon and Delta are the differential privacy parameters of one [Experience]. The guarantee
-// protects whether any single account was reported.
+// Epsilon and Delta are the differential privacy parameters of one [Experience]. They limit how
+// much it reveals about whether any single account was reported.
 const (
 	Epsilon = 3
 	Delta   = 1e-5
 )
 
 const (
-	// Profiles (see example.profile) are summed as integers, in units of 1/resolution. They are
-	// rounded towards 0, so no report changes the sum by more than sensitivity in the Euclidean
-	// norm.
+	// Release sums the reported accounts' feature vectors (see example.profile) as integers, in
+	// units of 1/resolution. It rounds towards 0, which cannot lengthen a vector, so the constant
+	// sensitivity bounds the Euclidean norm of one account's contribution.
 	resolution  = 1 << 16
 	sensitivity = 279_971 // upper bound on resolution · √(profileLength² + profileBias²)
 
@@ -33,9 +33,9 @@ const (
 	maxWeight = 200
 )
 
-// Experience is a model of a bank's reports that may be shared with other banks. It is the second
-// regression of a [Model], fitted to a noisy sum over the reported accounts. docs/disclosure.md
-// describes the privacy guarantee.
+// Experience is a model of a bank's reports that may be shared with other banks. It is a logistic
+// regression fitted to a noisy sum of the reported accounts' normalized feature vectors.
+// docs/disclosure.md describes the privacy guarantee.
 type Experience struct {
 	header
 	Reports int       `json:"reports"` // noisy count of reported accounts, at least 1
@@ -44,10 +44,12 @@ type Experience struct {
 
 func (x *Experience) weight() float64 { return float64(min(x.Reports, maxWeight)) }
 
-// Release computes an [Experience] with fresh noise. addNoise must be a Gaussian mechanism for
-// [Epsilon] and [Delta] with a secure sampler, as in the learn command. It is called for each
-// coordinate of one vector, with the Euclidean sensitivity of the whole vector. Each release spends
-// privacy budget, so cache the result under [History.Digest] and reuse it for the same reports.
+// Release computes an [Experience] with fresh noise. Each release spends privacy budget, so cache
+// the result under [History.Digest] and reuse it for the same reports.
+//
+// addNoise must be a Gaussian mechanism for [Epsilon] and [Delta] with a secure sampler, as in the
+// learn command. It is called for each coordinate of the sum of the reported accounts' feature
+// vectors, and is passed the Euclidean sensitivity of the whole sum.
 func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) (*Experience, error) {
 	if err := h.checkClassSizes(); err != nil {
 		return nil, err
@@ -76,8 +78,8 @@ func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) 
 	return fitExperience(head, sampled, int(all), noisy), nil
 }
 
-// fitExperience fits the regression to the noisy sum. To preserve differential privacy, it must use
-// no other information about the labels.
+// fitExperience fits a logistic regression to the noisy sum of the reported accounts' feature
+// vectors. To preserve differential privacy, it must use no other information about the labels.
 func fitExperience(head header, sampled []example, all int, noisy []float64) *Experience {
 	x := &Experience{header: head, Reports: max(1, int(math.Round(noisy[len(noisy)-1]/profileBias)))}
 	rows := rowsOf(sampled, example.profile)
@@ -148,9 +150,10 @@ func (x *Experience) equal(y *Experience) bool {
 	return x.Bank == y.Bank && x.Reports == y.Reports && slices.Equal(x.Weights, y.Weights)
 }
 
-// levelled returns a copy of x with its intercept adjusted so that the 98th percentile of month's
-// log-odds is in the range of honest files. A constant shift would pass the ranking check, yet
-// could push all scores to 0 or 1.
+// levelled returns a copy of x with its intercept adjusted so that the 98th percentile of its
+// log-odds for the given examples is in the range that honest files produce. Otherwise an extreme
+// intercept could push all scores to 0 or 1. Consult would not notice, because it checks only the
+// ranking.
 func (x Experience) levelled(month []example) *Experience {
 	const lowest, highest = -4.5, -1
 	only := Model{header: x.header, Experience: []*Experience{&x}}
@@ -164,8 +167,8 @@ func (x Experience) levelled(month []example) *Experience {
 	return &x
 }
 
-// rankLoss measures how poorly m ranks the reported accounts. Each adds ln(0.03 + s), where s is
-// the fraction of unreported accounts that score at least as high.
+// rankLoss measures how poorly m ranks the reported accounts. Each reported account contributes
+// log(0.03 + s), where s is the fraction of unreported accounts that score at least as high.
 func (m *Model) rankLoss(unreported, reported []example) (loss float64) {
 	others := m.logOddsOf(unreported)
 	slices.Sort(others)

@@ -17,7 +17,7 @@ const batch = 1024
 
 // Features holds the numeric features of each account of a bank. It is immutable.
 type Features struct {
-	Ledger   *ledger.Ledger // the accounts, sorted by id, and any warnings, but no edges
+	Ledger   *ledger.Ledger // holds the accounts (sorted by id) and warnings, but no payment edges
 	Names    []string
 	Payments int    // number of payment rows read, including own funds
 	Time     string // time column used: "day", "period", or "" if neither varies
@@ -27,7 +27,7 @@ type Features struct {
 	values   []float32 // feature matrix, one row per account
 	columns  []column  // statistics for each feature
 	accounts int
-	reload   func(withValues bool) (*Features, error) // set by Unloaded; otherwise nil
+	reload   func(withValues bool) (*Features, error) // loads the features again; nil unless set by Unloaded
 }
 
 // column holds a feature's mean and standard deviation over all accounts. Deviation is always
@@ -44,7 +44,8 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	return Describe(ctx, files, payments)
 }
 
-// Describe is like [Read], but takes payments that have already been read from files.
+// Describe is like [Read], but takes payments that have already been read from files. It sets
+// payments.List to nil.
 func Describe(ctx context.Context, files ledger.Files, payments *ledger.Payments) (*Features, error) {
 	f := &Features{Ledger: payments.Ledger, Payments: len(payments.List)}
 	f.source, _ = files.Transactions.Open()

@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// File format identifiers. formatVersion must also be incremented when the meaning of the features
-// or the scoring formula changes.
+// File format identifiers. Increment formatVersion whenever the file layout, the meaning of the
+// features or the scoring formula changes.
 const (
 	modelFormat      = "riskprop model"
 	experienceFormat = "riskprop experience"

@@ -13,12 +13,12 @@ import (
 )
 
 // Inventory lists the bank's files for the months selected by include, plus results that have no
-// month. It relies on a folder's record or a watermark naming that exact folder to tell riskprop's
-// folders from users' copies.
+// month. To tell riskprop's folders from users' copies, it checks each folder's name against the
+// monthly.json or run.json inside it, or against the session watermarks.
 //
-// Items are in deletion order: each folder precedes the watermark that identifies it. Records of
-// sent scores are omitted, because they name no account and can reveal that the log has lost a
-// session.
+// Items are in deletion order: each folder precedes the watermark that identifies it. [Sent]
+// records are omitted so that they survive deletion. They name no account, and they help to detect
+// that a session is missing from the log.
 func (b Bank) Inventory(include func(Month) bool) ([]Item, error) {
 	v := inventory{Bank: b, include: include, months: make(map[string]Month)}
 	months, err := b.Months()
@@ -61,7 +61,8 @@ func (v *inventory) addForeign(m Month, path string) {
 }
 
 // protectRenamed marks an item as foreign if it resolves, through a symlink, into a foreign folder.
-// A user renamed that folder, and anything listed as foreign must not be deleted.
+// This happens when a user renames a folder and leaves a symlink in its place. Deleting the item
+// would then delete files that are listed as the user's.
 func (v *inventory) protectRenamed() {
 	foreign := make(map[string]string) // the resolved path of each foreign folder
 	for _, item := range v.items {
@@ -82,8 +83,8 @@ func (v *inventory) protectRenamed() {
 	}
 }
 
-// dropOverlaps removes foreign items that are duplicates or contain riskprop's own files. These
-// arise when data, results and state share a folder, because each scan sees the others' files.
+// dropOverlaps drops foreign items that are listed twice or contain riskprop's own files. If data,
+// results and state share a folder, the scan for one kind of file lists the other kinds as foreign.
 func (v *inventory) dropOverlaps() {
 	known, _ := v.SentFiles() // addState has reported the error
 	for _, item := range v.items {
@@ -112,7 +113,8 @@ func isEmpty(dir string) bool {
 	return err == nil && item.Foreign == nil
 }
 
-// addData adds month m's data folders, along with their siblings and those of their parents.
+// addData adds month m's data folder and the other entries found at each level up to the data root.
+// In the root itself, it skips entries whose names do not contain m.
 func (v *inventory) addData(m Month) {
 	main := v.DataDir(m)
 	for dir := main; dir != v.dataRoot() && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {

@@ -10,12 +10,13 @@ import (
 	"riskprop/bus/disk"
 )
 
-// UnscaledFile stores the mapping's scores before scaling, so that a month can be repeated without
-// its export.
+// UnscaledFile is the copy of accounts.csv made before its scores are scaled to the agreed mean. It
+// allows a month to be repeated without the original export.
 const UnscaledFile = "unscaled.csv"
 
 // layout lists the files that riskprop writes to one kind of folder. They are deleted in reverse
-// order, so that the record, listed first, still identifies the folder after a crash.
+// order. monthly.json or run.json is listed first, so that it still identifies the folder if the
+// deletion is interrupted.
 type layout []string
 
 const (
@@ -35,8 +36,8 @@ var (
 	localLayout = layout{runFile, "local-scores.csv", "local-alerts.json", "local-earned.json", "local-cases.csv",
 		"local-cases.graphml", localPage}
 
-	// temporary matches the temporary file names used by any release of package disk. Group 1 is
-	// the final name.
+	// temporary matches the temporary file names used by any release of package disk. The first
+	// submatch is the name of the file being written.
 	temporary = regexp.MustCompile(`^\.(.+?)(\.riskprop-[A-Z2-7]{10}\.(tmp|lock)|(\.\d+)?\.tmp)$`)
 	staging   = regexp.MustCompile(`^\.stage\.riskprop-[A-Z2-7]{10}\.(tmp|lock)$`)
 )
@@ -146,7 +147,7 @@ func resolve(path string) string {
 	return path
 }
 
-// within reports whether a path is dir, or lies below it.
+// within reports whether path is dir or is inside dir. The comparison is purely lexical.
 func within(path, dir string) bool {
 	relative, err := filepath.Rel(dir, path)
 	return err == nil && filepath.IsLocal(relative)

@@ -19,7 +19,8 @@ const (
 	sentVersion = 1
 )
 
-// stateFiles returns the files NAME-KEY+suffix in the state folder, by KEY.
+// stateFiles finds the files in the state folder named b.Name+"-"+key+suffix, and returns a map
+// from key to path.
 func (b Bank) stateFiles(suffix string) (map[string]string, error) {
 	paths, err := list(filepath.Clean(b.State))
 	found := make(map[string]string)
@@ -83,14 +84,16 @@ func (w Watermark) Write() error {
 	return Write(w.Path, fmt.Appendf(nil, "%s %d %x\n", w.Log, w.Round, w.Transcript))
 }
 
-// Sent is the record of a run in which a bank has sent scores. Its file is NAME-COVERS-N.sent.
+// Sent records that a bank has sent scores in a run. It is stored at [Bank.SentFile].
 type Sent struct {
-	Version    int    `json:"version"`
-	Covers     string `json:"covers"`
-	Session    string `json:"session"`
-	Log        string `json:"log,omitempty"`        // log name; empty if reconstructed from stored results
-	Transcript string `json:"transcript,omitempty"` // transcript hash before scores were sent; empty if reconstructed
-	MaxRuns    int    `json:"max_runs"`             // run limit in force, or 0 for no limit
+	Version int    `json:"version"`
+	Covers  string `json:"covers"`
+	Session string `json:"session"`
+	Log     string `json:"log,omitempty"` // log name; empty if reconstructed from stored results
+	// Transcript is the transcript hash before the scores were sent. It is empty if the record was
+	// reconstructed from stored results.
+	Transcript string `json:"transcript,omitempty"`
+	MaxRuns    int    `json:"max_runs"` // run limit in force, or 0 for no limit
 }
 
 const sentSuffix = ".sent"
@@ -109,8 +112,8 @@ func (b Bank) SentFiles() ([]string, error) {
 	return slices.Sorted(maps.Values(files)), err
 }
 
-// SentRecords returns the records of the runs that cover the same data, oldest first, and the path
-// for the next one.
+// SentRecords returns the [Sent] records whose Covers field equals covers, ordered by file number,
+// and the path at which to create the next record.
 func (b Bank) SentRecords(covers string) (records []Sent, next string, err error) {
 	files, err := b.stateFiles(sentSuffix)
 	if err != nil {
@@ -124,7 +127,7 @@ func (b Bank) SentRecords(covers string) (records []Sent, next string, err error
 		}
 	}
 	free := 1
-	for disk.CheckNew(b.SentFile(covers, free)) != nil { // the listing may be out of date
+	for disk.CheckNew(b.SentFile(covers, free)) != nil { // a record may have been created since the folder was listed
 		taken[free] = true
 		free++
 	}

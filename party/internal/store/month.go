@@ -32,8 +32,9 @@ const HistoryMonths = 12
 // History returns the [HistoryMonths] months before m, the latest first.
 func (m Month) History() []Month { return m.Earlier(HistoryMonths) }
 
-// MonthOf returns a session's month: covers if it is a valid month, otherwise the month embedded in
-// id. It returns "" if id contains no month or conflicting ones.
+// MonthOf returns the month of a session, given its id and its "covers" parameter. If that
+// parameter is not a valid month, MonthOf looks for YYYY-MM in id, and returns "" if it finds no
+// month or conflicting ones.
 func MonthOf(id, covers string) (month Month) {
 	if Month(covers).Valid() {
 		return Month(covers)

@@ -34,7 +34,8 @@ func ReadRecord(dir string) (step.Record, error) {
 	return r, nil
 }
 
-// PeekRecord is like [ReadRecord] but skips validation, for callers that need only a setting.
+// PeekRecord is like [ReadRecord] but skips validation, and returns an error if the file is
+// missing.
 func PeekRecord(dir string) (r step.Record, err error) {
 	data, err := disk.ReadText(RecordFile(dir))
 	if err == nil {

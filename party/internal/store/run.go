@@ -24,7 +24,7 @@ const (
 // Run describes an entry in a bank's results folder, using the identifying fields of its run.json.
 type Run struct {
 	Dir string `json:"-"`
-	Err error  `json:"-"` // wraps fs.ErrNotExist if there is no run.json
+	Err error  `json:"-"` // error from reading run.json; wraps fs.ErrNotExist if it is missing
 
 	// Header fields, which [RunHeaders] decodes.
 	Bank       string
@@ -62,8 +62,8 @@ func AllRuns(dir string) ([]Run, error) {
 // Results returns all runs and local reports in b.Scores.
 func (b Bank) Results() ([]Run, error) { return AllRuns(b.Scores) }
 
-// ScoresOf returns the results folder containing the path run: its parent, or its grandparent for a
-// local report.
+// ScoresOf returns the top-level results folder, given the folder of one run. This is the parent
+// folder, or the grandparent for a local report.
 func ScoresOf(run string) string {
 	parent := filepath.Dir(run)
 	if filepath.Base(parent) == localFolder && Month(filepath.Base(run)).Valid() {
@@ -72,7 +72,7 @@ func ScoresOf(run string) string {
 	return parent
 }
 
-// ReadRun reads the run in a folder.
+// ReadRun reads run.json in dir. Any error is stored in the result's Err field.
 func ReadRun(dir string) Run { return readRun(dir, (*Run).decode) }
 
 func readRuns(dir string, decode func(*Run, *json.Decoder) error) (runs []Run, err error) {
@@ -131,7 +131,7 @@ func (r Run) Missing() bool { return errors.Is(r.Err, fs.ErrNotExist) }
 // Covers returns the run's "covers" parameter, which need not be a month.
 func (r Run) Covers() string { return r.Parameters["covers"] }
 
-// MaxRuns returns the parameter max_runs, or 0 without a limit.
+// MaxRuns returns the run's max_runs parameter, or 0 if there is no limit.
 func (r Run) MaxRuns() int {
 	limit, _ := strconv.Atoi(r.Parameters["max_runs"])
 	return max(limit, 0)
@@ -154,19 +154,21 @@ func (r Run) Written() time.Time {
 	return info.ModTime()
 }
 
-// inPlace reports whether the folder is named after its session, unlike a user's copy.
+// inPlace reports whether r's folder is named after its session. A folder with another name is
+// taken to be a user's copy.
 func (r Run) inPlace() bool { return r.Session == filepath.Base(r.Dir) }
 
-// Compare orders a month's runs so that the current run is the greatest. It compares [Run.Rank],
-// then max_runs, which each repeat raises. Modification times only break ties, because restoring a
-// backup may change them.
+// Compare orders a month's runs so that the current run sorts last. It compares [Run.Rank], then
+// max_runs, which is raised when a month is repeated. Modification times only break ties, because
+// restoring a backup may change them.
 func Compare(a, b Run) int {
 	return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(a.MaxRuns(), b.MaxRuns()),
 		a.Written().Compare(b.Written()), cmp.Compare(a.Dir, b.Dir))
 }
 
-// Rank returns the run's precedence; higher is preferred. The criteria, in order, are being a joint
-// run with scores, not being a user's copy, and not being superseded.
+// Rank returns the run's precedence; higher is preferred. A run ranks lowest if it has no scores or
+// was computed without the other banks, and highest if it has scores but no readable run.json.
+// Among the rest, originals outrank users' copies, and ties go to runs that are not superseded.
 func (r Run) Rank() int {
 	switch {
 	case r.Written().IsZero(), r.Err == nil && r.Session == "":
@@ -184,8 +186,8 @@ func (r Run) Rank() int {
 	return rank
 }
 
-// CurrentRun returns the greatest of month m's finished runs according to [Compare]. Its Dir is
-// empty if there is none.
+// CurrentRun returns the bank's finished run for month m that sorts last under [Compare], ignoring
+// users' copies. The result's Dir is empty if there is no such run.
 func (b Bank) CurrentRun(m Month) (Run, error) {
 	runs, err := Runs(b.Scores)
 	runs = slices.DeleteFunc(runs, func(r Run) bool {
