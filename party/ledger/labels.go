@@ -12,8 +12,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Reported is the label of an account that its bank has already reported. Its initial score may
-// reflect that, so ranking it highly is no evidence of a good ranking.
+// Reported is the label of an account that its bank has already reported as suspicious. The
+// account's initial score may reflect the report, so a high rank does not show that the ranking
+// works.
 const Reported = "reported"
 
 // Cleared is the outcome of an investigation that found nothing.
@@ -22,10 +23,10 @@ const Cleared = "cleared"
 // Open is the status of an investigation that has no outcome yet.
 const Open = "open"
 
-// ParseLabels parses a file with the columns id and label, which identifies accounts such as known
-// launderers. It omits accounts with a negative or undecided label, such as 0, FALSCH, cleared or
-// pending. Any other label is included; [Ledger.ReadLabels] also reports how labels were
-// interpreted.
+// ParseLabels parses a file with the columns id and label, such as a list of known launderers, and
+// returns the labels by account id. It omits accounts with a negative or undecided label, such as
+// 0, FALSCH, cleared or pending, and includes all others. Use [Ledger.ReadLabels] to learn how each
+// label was interpreted.
 func ParseLabels(f File) (map[string]string, error) {
 	j := ReadJournal(f, JournalFormat{})
 	return j.buildLabels(new(Ledger), func(id string) string { return id }, nil).asWritten().ByID, j.Err()
@@ -37,8 +38,8 @@ type Labels struct {
 	Outcomes map[string]string // Reported or Cleared, for the accounts that have been investigated
 	Summary  string            // tells the user how each label was interpreted
 	Warnings []string          // user-facing warnings, such as unknown words and skipped lines
-	Notices  []string          // messages shown at the top of a report
-	Layout   JournalLayout     // format of the new label lines that a report generates
+	Notices  []string          // warnings shown at the top of the results report
+	Layout   JournalLayout     // how to format new lines for the labels file
 
 	// Words and Dates hold the label text and date of the line that determines each account's
 	// status.
@@ -50,8 +51,9 @@ type Labels struct {
 	// current status. An undated report has date 0.
 	Reports map[string][]Date
 
-	// History lists each account's clearances and the reports still in force, in line order, keyed
-	// by [NormalizeID].
+	// History lists each account's clearances and, for each month, its earliest report that has not
+	// been withdrawn. It is keyed by [NormalizeID]. Outcomes are in file order, unless the file is
+	// an export from a case management system.
 	History map[string][]Outcome
 
 	// labelled counts the accounts with a label or outcome; found counts how many of them are in
@@ -72,11 +74,12 @@ type Outcome struct {
 	Date     Date `json:"date,omitempty"` // date of the investigated payments
 }
 
-// Month returns the month of the payments, as in 2026-11, or "" if it is unknown.
+// Month returns the month of the investigated payments, such as 2026-11, or "" if it is unknown.
 func (o Outcome) Month() string { return month(o.Date / 100).name() }
 
-// ReadLabels is like [ParseLabels], but uses the ledger's spelling of each IBAN. Both keep labels
-// such as SAR verbatim, whereas [Journal.Labels] replaces them with [Reported] in ByID.
+// ReadLabels is like [ParseLabels], but spells each IBAN as the ledger does and also returns
+// diagnostics. Both functions keep synonyms of "reported", such as SAR, verbatim, whereas
+// [Journal.Labels] replaces them with [Reported] in ByID.
 func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	j := ReadJournal(f, JournalFormat{})
 	for _, word := range slices.Sorted(maps.Keys(j.words[Reported])) {
@@ -107,16 +110,16 @@ func (l *Ledger) ReadLabelDates(f File) (map[string]Date, error) {
 // Labels derives each account's label from the journal's events, using l's spelling of the ids.
 func (j *Journal) Labels(l *Ledger) Labels { return j.Select(l, nil) }
 
-// Select is like [Journal.Labels], but saves memory by storing only the accounts that keep accepts.
-// keep receives each account's reports still in force and the event that determines its status.
-// Warnings cover all accounts.
+// Select is like [Journal.Labels], but saves memory by storing only the accounts for which keep
+// returns true. keep is passed the account's reports that have not been withdrawn, and the event
+// that determines its status. Warnings still cover all accounts.
 func (j *Journal) Select(l *Ledger, keep func(id string, reports []Event, status Event) bool) Labels {
 	return j.buildLabels(l, l.speller(), keep)
 }
 
-// byAccount yields each account id, normalized by spell, with its event indices, in order of first
-// appearance. It uses a hash table of indices because a map would be as large as the events
-// themselves.
+// byAccount groups j.Events by account. It yields each account's id, as returned by spell, and the
+// indices of its events, in order of first appearance. It uses a custom hash table because a Go map
+// would need as much memory as the events themselves.
 func (j *Journal) byAccount(spell func(id string) string) iter.Seq2[string, []uint32] {
 	n := len(j.Events)
 	slots := make([]uint32, 2*n) // 1 + the index of an account's latest event
@@ -194,8 +197,9 @@ func (j *Journal) buildLabels(l *Ledger, spell func(id string) string, keep func
 	return labels
 }
 
-// describeConflicts adds warnings about clearances that withdraw or contradict a report, latest
-// withdrawals first.
+// describeConflicts adds warnings about accounts that were both reported and cleared, where the
+// clearance withdraws or contradicts the report. Withdrawals are listed first, in reverse line
+// order.
 func (j *Journal) describeConflicts(labels *Labels, all caseHistory) {
 	slices.SortFunc(all.withdrawals, func(a, b conflict) int { return b.clearing.Line - a.clearing.Line })
 	withdrawn := firstFew(j, all.withdrawals, shownWithdrawals, "earlier withdrawals", func(c conflict) string {
@@ -274,7 +278,8 @@ func (j *Journal) describe(labels *Labels) {
 	}
 }
 
-// wrongIDs warns if the labels appear to use a different kind of account id from l.
+// wrongIDs returns a warning if at least five accounts are labelled and none of them is in l, which
+// suggests that the labels file uses another kind of id.
 func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 	if labels.labelled < 5 || len(l.Accounts) == 0 || labels.found > 0 {
 		return nil
@@ -283,8 +288,8 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 		"use the account ids from the payments, not customer or case numbers", labels.labelled, j.Name)}
 }
 
-// Strangers returns warnings about labelled accounts missing from l, ignoring labels dated in
-// another month.
+// Strangers returns warnings about labelled accounts that are missing from l. An account is not
+// named if its label is dated outside the month that l covers.
 func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 	warnings, _ := j.strangers(l, labels)
 	return warnings
@@ -308,9 +313,10 @@ func (j *Journal) strangers(l *Ledger, labels Labels) (warnings, redacted []stri
 	return slices.Concat(wrong, warnings), slices.Concat(wrong, redacted)
 }
 
-// Doubts returns the warnings from [Journal.Strangers], plus warnings about dates later than both
-// l's month and now (YYYY-MM-DD). notices repeats them without account ids, so that stored pages do
-// not retain a former customer's id beyond the months in which it was active.
+// Doubts returns the warnings from [Journal.Strangers], plus warnings about label dates that are
+// later than both l's month and the current date, now (YYYY-MM-DD). The notices result holds the
+// same warnings without account ids, so that saved reports do not name an account in months after
+// it was closed.
 func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notices []string) {
 	covered, today := l.month(), parseDate(now)
 	var future []int
@@ -330,8 +336,8 @@ func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notice
 // Limits on the number of warnings of one kind.
 const shown, shownWithdrawals = 5, 10_000
 
-// firstFew formats the first limit findings and appends a count of the rest. A single extra finding
-// is shown in full.
+// firstFew returns a warning for each of the first limit findings, followed by a count of the rest.
+// If only one finding is left over, it is shown instead of the count.
 func firstFew[T any](j *Journal, findings []T, limit int, kind string, describe func(T) string) (warnings []string) {
 	for i, finding := range findings {
 		if i == limit && len(findings) > limit+1 {
@@ -342,7 +348,8 @@ func firstFew[T any](j *Journal, findings []T, limit int, kind string, describe 
 	return warnings
 }
 
-// speller returns a function that maps any spelling of an account's id to the ledger's.
+// speller returns a function that converts an account id to the spelling used in l. It normalizes
+// ids that are not in l.
 func (l *Ledger) speller() func(id string) string {
 	spelled := make(map[string]string) // normalized id to original; protocol 4 ledgers keep ids verbatim
 	if !l.Rules.Reconcile {

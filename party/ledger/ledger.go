@@ -7,8 +7,8 @@
 // The accounts file has the columns id and risk_score, and one line per account. An id has at most
 // 100 characters and is unique within the bank. Scores range from 0 to 1. The optional column
 // own_funds is money not received through a transaction, mainly cash, and is assigned to period 0.
-// The optional column private_score is the full score, when risk_score is only the part that may
-// reach other banks.
+// If the optional column private_score has a value, that is the account's full score, and
+// risk_score is the part that may affect other banks' results.
 //
 // The transactions file has the columns id_source, bank_source, id_destination, bank_destination,
 // amount and, optionally, period (default 0) and kind (such as "wages"). It has one line per
@@ -19,8 +19,8 @@
 // [Ledger.CheckMonth] uses date.
 //
 // The optional margin file has the same columns. It lists payments with other banks that were
-// booked shortly before or after the period given on their line. They confirm account pairs during
-// matching, but carry no weight in the scores.
+// booked shortly before or after the period given on their line. They confirm payments that the
+// other bank booked within the period, but their amounts carry no weight in the scores.
 //
 // Columns are found by their names in the header, in any order, and in upper or lower case. Other
 // columns are ignored with a warning. docs/formats.md lists the accepted forms.
@@ -36,8 +36,8 @@
 // returns [Problems], which holds the first few errors and the total count. Errors quote at most 40
 // characters of a value, since they end up on terminals and in logs.
 //
-// A Ledger is sorted. Files with the same content give equal ledgers with equal digests, whatever
-// their order, quoting, or splitting of amounts.
+// A Ledger is sorted. Its accounts, edges and digest do not depend on the order of the rows, on
+// quoting, or on how an amount is split across rows.
 //
 // # Large ledgers
 //
@@ -73,11 +73,13 @@ type Account struct {
 	// Private is the part of Score that stays in the bank, from 0 to Score. Only the rest is propagated
 	// to other banks. See [Account.Raised].
 	Private float64
-	sent    float64 // exact Score - Private; a rounding error would reveal that there is a private part
+	// sent is the propagated part of Score. It is stored because a rounding error in Score-Private
+	// could reveal that the account has a private part.
+	sent float64
 }
 
-// Raised returns a copy of a with its full score set to score, which must be at least
-// [Account.Sent]. The sent score stays bit-identical.
+// Raised returns a copy of a with Score set to score, which must be at least a.Sent(). The excess
+// becomes the private part, so [Account.Sent] returns exactly the same value as before.
 func (a Account) Raised(score float64) Account {
 	if score == a.Score {
 		return a
@@ -118,8 +120,9 @@ type Edge struct {
 	Period              int
 	Source, Destination Endpoint
 	Amount              fixed.Amount
-	// LeftOut is set if the edge is below the minimum amount, or if the rules exclude any of its
-	// transactions (with Reconcile, all of them).
+	// LeftOut marks an edge as excluded from scoring. [Read] sets it if [Rules.MinAmount] excludes
+	// the edge, or if [Rules.LeaveOut] excludes any of its transactions (with [Rules.Reconcile],
+	// all of them).
 	LeftOut bool
 }
 
@@ -129,18 +132,18 @@ func (e Edge) FromOutside() bool { return e.Source == Endpoint{} }
 // Ledger is one bank's input to a propagation, as returned by [Read].
 type Ledger struct {
 	Bank     string
-	Rules    Rules     // not part of the digest
+	Rules    Rules     // rules applied when reading; not part of the digest
 	Accounts []Account // sorted by id; ids are unique
 	Edges    []Edge    // sorted by period, destination and source; endpoints at this bank are in Accounts
-	Counts   Counts    // not part of the digest
-	Warnings []string  // for the user; not part of the digest
+	Counts   Counts    // statistics about the input; not part of the digest
+	Warnings []string  // user-facing warnings about the input; not part of the digest
 
-	// Margin lists account pairs shared with other members whose payments were booked just outside
-	// a period. It is sorted like Edges and disjoint from it. Amounts are zero, and sources at this
-	// bank are in Accounts.
+	// Margin lists the edges with other members whose payments were booked just outside their
+	// period. It is sorted like Edges, and no edge is in both. Amounts are zero, and sources at
+	// this bank are in Accounts.
 	Margin []Edge
 
-	Payments *Payments // nil without Rules.Itemize; not part of the digest
+	Payments *Payments // individual payments; nil unless Rules.Itemize is set; not part of the digest
 
 	learnable bool // whether Payments can be reused for training; see TakePayments
 
@@ -155,8 +158,8 @@ type Ledger struct {
 type Counts struct {
 	Unscored    int // paying accounts at this bank that have no score; their transactions are omitted
 	LeftOut     int // transactions whose kind the rules exclude
-	FromOutside int // transactions from non-member banks
-	ToOutside   int // transactions to non-member banks, which are always omitted
+	FromOutside int // transactions from non-member banks or placeholder ids such as N/A
+	ToOutside   int // transactions to non-member banks or placeholder ids, which yield no edge
 	OwnFunds    int // rows with money not received through a transaction
 	Repeated    int // duplicate transactions (same accounts, period and amount), except from non-members
 	Small       int // edges excluded for being below the minimum amount

@@ -17,10 +17,12 @@ type paymentList struct {
 	*Payments
 	kinds map[string]uint16
 
-	// forReport is set if the payments accompany a ledger. They then include withdrawals and all
-	// income of its accounts, and no row that the ledger accepts causes an error.
+	// forReport is set if the payments are collected for a report while a ledger is being read. The
+	// list then includes cash withdrawals and all income of the bank's accounts, and it must not
+	// reject a row that the ledger accepts.
 	forReport bool
-	// needsReread is set if any row would be rejected or handled differently without forReport.
+	// needsReread is set if the list may differ from the one that [Files.Payments] would read, so
+	// [Ledger.TakePayments] cannot reuse it.
 	needsReread bool
 }
 
@@ -35,7 +37,8 @@ type paymentFields struct {
 	listed  bool
 }
 
-// addList adds a sink that collects individual payments.
+// addList makes r collect individual payments in r.list. The report argument sets
+// paymentList.forReport.
 func (r *reader) addList(report bool) {
 	r.list = &paymentList{reader: r, Payments: &Payments{Ledger: r.ledger, Kinds: []string{""}},
 		kinds: map[string]uint16{"": 0}, forReport: report}
@@ -93,11 +96,13 @@ func (p *paymentList) parsePayment(t *Table, w *row) (err error) {
 	if w.form == withdrawal && !source.scored {
 		return nil
 	}
-	if source.scored || !p.forReport { // numbering a new account could change the case of a known id; see mergeTwin
+	// For a report, do not register a payer that the ledger skipped: that could change the letter
+	// case of an id that the ledger uses. See mergeTwin.
+	if source.scored || !p.forReport {
 		w.source = source
 	}
-	// For a report, parse the amount with separate state: amounts that the ledger skips must not
-	// determine its decimal mark.
+	// For a report, this amount must not influence detection of the file's decimal mark, because
+	// the ledger may have skipped it.
 	if w.item.amount, err = t.money(amount, w.currency, p.forReport); err != nil {
 		return err
 	}
@@ -105,10 +110,11 @@ func (p *paymentList) parsePayment(t *Table, w *row) (err error) {
 	return nil
 }
 
-// parseTime parses the day, count and date. Invalid values keep their defaults.
+// parseTime parses the day, count and date columns into w.item. A field whose value is missing or
+// invalid is set to its default.
 func (w *row) parseTime(t *Table) error {
 	toItself := w.source.scored && w.source.number == w.destination.number
-	given := func(column int) bool { // own funds may leave these columns empty
+	given := func(column int) bool { // rows of own funds, such as cash deposits, may leave these columns empty
 		return column < len(t.Columns) && t.Has(column) && (!toItself || t.Text(column) != "")
 	}
 	it := &w.item
@@ -131,7 +137,7 @@ func (w *row) parseTime(t *Table) error {
 	return err
 }
 
-// add is the sink that appends w to the list if w.item.listed is set.
+// add records any warnings about w, and appends w to p.List if w.item.listed is set.
 func (p *paymentList) add(t *Table, w *row) {
 	it := &w.item
 	if it.flaw != "" {
@@ -169,13 +175,14 @@ func (p *paymentList) kind(name string) uint16 {
 	return p.kinds[name]
 }
 
-// finish renumbers the accounts and returns the payments. final lists the reader's account numbers
-// in the order of [Ledger.Numbers].
+// finish renumbers the accounts as documented on [Payments] and returns the payments. final[i] is
+// the reader's number for the account whose new number is i.
 func (p *paymentList) finish(final []uint32) *Payments {
 	p.addUp()
 	numbers := inverse(final)
 	for i, e := range p.endpoints {
-		if e.Bank != p.ledger.Bank && tabular.IsPlaceholder(e.ID) { // protocol 4 reads a placeholder as an account id
+		// Protocol 4 treats a placeholder such as N/A as an ordinary id; list it as unidentified.
+		if e.Bank != p.ledger.Bank && tabular.IsPlaceholder(e.ID) {
 			numbers[final[i]] = p.Nobody()
 		}
 	}

@@ -29,8 +29,8 @@ func (r *reader) readMargin(f Input) error {
 }
 
 // addMargin combines edges with the margin file's rows and returns the ledger's final edges and
-// margin. Excluded rows must have a zero amount, and accounts must be numbered in sorted endpoint
-// order.
+// margin. Rows of an excluded kind must have a zero amount, and accounts must be numbered in order
+// of bank and id.
 func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 	if len(rows) == 0 {
 		return edges, nil
@@ -53,11 +53,11 @@ func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 	return append(kept, edges...), margin
 }
 
-// parseMargin parses a margin row. It marks the row void unless it can confirm another member's
-// edge.
+// parseMargin parses a row of the margin file into w. If the row cannot confirm an edge in another
+// member's ledger, w.form is set to void so that the row is skipped.
 func (r *reader) parseMargin(t *Table, w *row) (err error) {
 	w.form = void
-	if w.period, err = periodOf(t); err != nil || t.isBlank(sourceID, sourceBank) { // own funds
+	if w.period, err = periodOf(t); err != nil || t.isBlank(sourceID, sourceBank) { // skip own funds (no source)
 		return err
 	}
 	if w.source, err = r.parseSide(t, sourceID, sourceBank); err != nil {
@@ -77,8 +77,8 @@ func (r *reader) parseMargin(t *Table, w *row) (err error) {
 	case w.destination.own && !w.destination.scored && rules.Neighbourhood: // the account has no score to send
 		return nil
 	}
-	// The actual amount is needed only to enforce MinAmount. Without that check, a cent paid just
-	// outside the period would cause a score to be sent.
+	// The actual amount is needed only to enforce MinAmount. Without that check, paying one cent
+	// just outside the period would be enough to make this bank send an account's score.
 	w.form = transfer
 	switch {
 	case slices.Contains(rules.LeaveOut, t.Text(kind)):

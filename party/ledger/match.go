@@ -16,18 +16,18 @@ type Status uint8
 
 // Status values. Edges that involve no other member are Agreed.
 const (
-	Agreed        Status = iota // listed in the period with the same amount
-	AmountDiffers               // listed in the period with a different amount
-	InMargin                    // listed only in the peer's margin
-	Excluded                    // listed, but excluded by the rules
-	Unlisted                    // not listed by the peer
+	Agreed        Status = iota // the peer lists the edge in the same period, with the same amount
+	AmountDiffers               // the peer lists the edge in the same period, with a different amount
+	InMargin                    // the peer booked the payments just outside the period; see Ledger.Margin
+	Excluded                    // the peer lists the edge, but marks it LeftOut
+	Unlisted                    // the peer does not list the edge
 )
 
 func (s Status) inPeriod() bool { return s == Agreed || s == AmountDiffers }
 
 // Matching is the result of comparing a ledger with those of the other members.
 type Matching struct {
-	Status []Status    // indexed like [Ledger.Entry]
+	Status []Status    // status of each entry, indexed like [Ledger.Entry]
 	Peers  []PeerMatch // one for each other member
 
 	// Spelled maps an entry's index to the peer's spelling of the foreign account id, if it differs
@@ -41,7 +41,7 @@ type PeerMatch struct {
 	Peer          string
 	Agreed        int
 	AmountsDiffer int
-	InMargin      int // one bank lists the edge in the period, the other in its margin
+	InMargin      int // edges that one bank booked in the period and the other just outside it
 	OnlyHere      int
 	OnlyThere     int
 	LeftOut       int // edges excluded by either bank
@@ -65,8 +65,8 @@ func (p PeerMatch) Unmatched() (edges, money float64) {
 	return float64(p.OnlyHere+p.OnlyThere) / float64(max(1, p.Edges())), money
 }
 
-// Shared yields the entries that involve another member and whose period is less than periods. A
-// session compares these entries.
+// Shared yields the index and value of each entry that involves another member and whose period is
+// in [0, periods). These are the entries that banks compare in a session.
 func (l *Ledger) Shared(periods int) iter.Seq2[int, Edge] { return l.SharedOf(periods, 0, l.Entries()) }
 
 // SharedOf is like [Ledger.Shared], but is limited to indices in [from, to).
@@ -135,8 +135,9 @@ func (p *PeerMatch) add(e Edge, status Status, margin bool) {
 	p.Money = p.Money.Add(e.Amount)
 }
 
-// Match compares several banks' ledgers in the clear, giving the same result as a session's
-// exchange of tags. A bank without a ledger is treated as listing no edges.
+// Match compares several banks' ledgers in the clear. The result is the same as that of a session,
+// in which the banks compare their edges privately. A bank without a ledger is treated as listing
+// no edges.
 func Match(ledgers []*Ledger) []Matching {
 	type entry struct{ ledger, index int }
 	periods, position := 1, make(map[string]int)
@@ -205,7 +206,7 @@ func (l *Ledger) statusFor(i int, theirs Edge) Status {
 		return Excluded
 	case i >= l.Len():
 		return InMargin
-	case e.Amount != theirs.Amount || theirs.LeftOut: // sessions exchange no tag for an excluded edge's amount
+	case e.Amount != theirs.Amount || theirs.LeftOut: // sessions do not compare an excluded edge's amount
 		return AmountDiffers
 	}
 	return Agreed

@@ -11,8 +11,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// An opener reads the header of f and returns a table for its rows. All of columns[:required] must
-// be present, and none of columns may occur twice.
+// An opener reads the header of f and returns a table for its rows. The header must contain every
+// name in columns[:required], and must not repeat any name in columns.
 type opener func(f Input, columns []string, required int) (*Table, error)
 
 // open is the opener that accepts every file format in docs/formats.md.
@@ -25,8 +25,8 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 	name, source := f.Open()
 	start := startOf(f, 1<<16)
 	r, err := tabular.NewReader(name, source, tabular.Options{IsHeader: isHeader, Canonical: true, Encoding: encoding})
-	// Neither the format check nor the header is conclusive alone: a title line can look like
-	// markup, and an archive can contain a readable header.
+	// CheckFormat can mistake a title line for markup, so a valid header overrides its error. The
+	// exception is a file with NUL bytes, because an archive can also contain a readable header.
 	formatErr := tabular.CheckFormat(start)
 	if formatErr != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(start, 0) >= 0) {
 		return nil, fmt.Errorf("%s: %w", name, formatErr)

@@ -22,7 +22,7 @@ const (
 	period
 	kind
 	currency
-	day // day, count and date are requested only for Payments
+	day // the day, count and date columns are requested only by paymentList
 	count
 	date
 )
@@ -35,9 +35,9 @@ type rowForm uint8
 
 const (
 	transfer   rowForm = iota // payment from one account to another
-	funds                     // own funds; source and destination are the same account
+	funds                     // own funds, such as a cash deposit; source and destination are the same account
 	withdrawal                // cash withdrawal; the ledger ignores its source and amount
-	void                      // ignored row, such as a payment from a placeholder at this bank to another bank
+	void                      // ignored row, such as a payment to another bank from a placeholder id like N/A
 )
 
 // row is a parsed transaction or margin row, or the own funds from a row of the accounts file.
@@ -50,20 +50,20 @@ type row struct {
 	period              uint16
 	form                rowForm
 	leftOut             bool          // the row's kind is in Rules.LeaveOut
-	ambiguous           bool          // the amount's point may be a thousands separator
-	item                paymentFields // used only by paymentList
+	ambiguous           bool          // the "." in the amount may be a thousands separator
+	item                paymentFields // extra values for the list of individual payments
 	err                 error
 }
 
 // side is the source or destination of a row.
 type side struct {
-	bank        *bank  // nil for a placeholder, and for a side that was not parsed
+	bank        *bank  // nil if the id is a placeholder such as N/A, or if the side was not parsed
 	id          string // account id; empty if unneeded or invalid
 	number      uint32 // index in reader.endpoints; 0 for a new account until reader.admit runs
 	own, scored bool   // own: the account is at this bank; scored: it also has a score
 	member      bool   // the account's bank is a member
 	placeholder bool
-	badID       bool // invalid id at a non-member bank; tolerated for reports
+	badID       bool // the id is invalid, but tolerated: it is at a non-member bank and only reports use it
 }
 
 // openTransactions opens a transactions file or margin file.
@@ -83,7 +83,8 @@ func openTransactions(f Input, open opener) (*Table, error) {
 	return t, nil
 }
 
-// parseTransaction parses the fields of the current transaction that the ledger needs into w.
+// parseTransaction parses the current transaction into w, skipping fields that the ledger does not
+// need.
 func (r *reader) parseTransaction(t *Table, w *row) (err error) {
 	own := r.ledger.Bank
 	w.kind, w.currency = t.Text(kind), t.Text(currency)
@@ -105,7 +106,7 @@ func (r *reader) parseTransaction(t *Table, w *row) (err error) {
 	if w.destination, err = r.parseSide(t, destinationID, destinationBank); err != nil {
 		return err
 	}
-	if w.destination.placeholder { // the ledger ignores payments to a placeholder
+	if w.destination.placeholder { // the ledger ignores payments to a placeholder id such as N/A
 		return nil
 	}
 	if t.isBlank(sourceID, sourceBank) && w.destination.own {

@@ -8,8 +8,8 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// paymentColumns returns the columns specific to [Payments]. Other readers accept any values in
-// them.
+// paymentColumns returns the names of the extra columns that are read for [Payments]. An invalid
+// value in them does not make [Read] fail.
 func paymentColumns() []string { return []string{"day", "count", "date"} }
 
 // Upper limits on the day and count columns, and on the number of distinct kinds.
@@ -64,10 +64,10 @@ func (f Files) Payments(bank string) (*Payments, error) {
 	return r.list.finish(final), nil
 }
 
-// TakePayments detaches and returns the payments of an itemized ledger whose files are in the
-// format that riskprop prepare writes. The rows and account order match those of [Files.Payments].
-// If they might not, it returns nil and the caller must reread the files. It is exported for
-// riskprop's own commands.
+// TakePayments removes l.Payments from l and returns it, with the same rows and account order as
+// [Files.Payments] would give. If they might differ, it returns nil and the caller must reread the
+// files. l must have been read with [Rules.Itemize] from files in the format that riskprop prepare
+// writes. TakePayments is exported for riskprop's own commands.
 func (l *Ledger) TakePayments() *Payments {
 	p := l.Payments
 	l.Payments = nil
@@ -120,12 +120,13 @@ func (p *Payments) grow() {
 	p.Out = append(p.Out, make([]fixed.Amount, missing)...)
 }
 
-// Amounts below exactAmount fit in 50 bits as ten-thousandths, so they can be recovered exactly
-// from a float64.
+// An amount below exactAmount, counted in ten-thousandths of a currency unit, fits in 50 bits. It
+// can therefore be recovered exactly from a float64.
 const exactAmount = 1e11
 
-// append adds row to List. An amount of at least exactAmount is added to In and Out immediately;
-// [Payments.addUp] adds the others later.
+// append adds row to List with the given amount. An amount of exactAmount or more may lose
+// precision as a float64, so it is added to In and Out now; [Payments.addUp] adds smaller ones
+// later.
 func (p *Payments) append(row Payment, amount fixed.Amount) {
 	row.Amount = amount.Float()
 	p.List = append(p.List, row)
@@ -135,8 +136,8 @@ func (p *Payments) append(row Payment, amount fixed.Amount) {
 	}
 }
 
-// addUp adds the amounts below exactAmount to In and Out. Using a separate loop lets the processor
-// overlap the cache misses.
+// addUp adds the amounts below exactAmount to In and Out. Doing this in one tight loop, rather than
+// as each row is read, lets the processor overlap the cache misses.
 func (p *Payments) addUp() {
 	p.grow()
 	for _, row := range p.List {

@@ -16,10 +16,13 @@ func Priority(q, g float64) float64 {
 	return float64((q + scoreFloor) * around * around) // the conversion prevents a fused multiply-add
 }
 
-// AlertScale returns the coefficients that convert a's propagated value to its alert value, base +
-// slope·value, by which alert_share compares accounts. The alert value is the score itself or, with
-// Neighbourhood, the square root of the priority. Both coefficients are 0 for an account that the
-// bank has reported. For a hub, value is the result of [Hubs.Damp], both here and in [Rules.Score].
+// AlertScale returns the coefficients of account a's alert value, base + slope·v, where v is its
+// propagated value. The alert_share setting selects accounts by alert value, which is the score
+// itself or, with Neighbourhood, the square root of [Priority]. Both coefficients are 0 if a.Score
+// is 1, which marks an account that is already reported.
+//
+// For an account above [Rules.HubLimit], callers must first apply [Hubs.Damp] to v, both here and
+// for [Rules.Score].
 func (r Rules) AlertScale(a Account) (base, slope float64) {
 	switch {
 	case a.Score == 1:
@@ -31,8 +34,8 @@ func (r Rules) AlertScale(a Account) (base, slope float64) {
 	return 0, 1
 }
 
-// AlertBits returns the number of integer bits needed to hold any alert value; see PROTOCOL.md,
-// section 4.
+// AlertBits returns the number of bits needed for the integer part of an alert value; see
+// [Rules.AlertScale] and PROTOCOL.md, section 4.
 func (r Rules) AlertBits() int {
 	if r.Neighbourhood {
 		return 22
@@ -40,9 +43,9 @@ func (r Rules) AlertBits() int {
 	return 2
 }
 
-// Score converts a's propagated value to its result, with a final score between 0 and 1. With
-// Neighbourhood, value is the neighbourhood risk g and the final score increases with [Priority];
-// if g is 0, a small initial score stays roughly unchanged.
+// Score returns the result for account a, given its propagated value. The final score is between 0
+// and 1. With Neighbourhood, value is the neighbourhood risk g and the final score increases with
+// [Priority]; if g is 0, a small initial score stays roughly unchanged.
 func (r Rules) Score(a Account, value float64) Score {
 	s := Score{ID: a.ID, Initial: a.Score, Final: min(max(value, 0), 1)}
 	if r.Neighbourhood {

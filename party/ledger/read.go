@@ -24,13 +24,15 @@ func accountColumns() []string { return []string{"id", "risk_score", "private_sc
 
 // Read reads the ledger of bank, which must be one of the members listed in banks. The package
 // documentation describes the files. Read takes O(n log n) time and uses all processors. It needs
-// memory proportional to the accounts and edges, plus a temporary 32 bytes per row. Each file is
-// read once, unless protocol 4 finds that one is not strict CSV.
+// memory proportional to the accounts and edges, plus a temporary 32 bytes per row. With
+// [Rules.Reconcile], each file is parsed once. Otherwise Read tries strict CSV first, and starts
+// again with a lenient parser if that fails.
 func Read(rules Rules, bank string, banks []string, accounts, transactions File) (*Ledger, error) {
 	return Files{Accounts: accounts, Transactions: transactions}.Read(rules, bank, banks)
 }
 
-// Read is like the function [Read], and also reads the margin.
+// Read is like the function [Read], but also reads f.Margin if it is non-nil and rules.Reconcile is
+// set.
 func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	return f.read(rules, bank, banks, firstBatch)
 }
@@ -41,7 +43,7 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 	if !slices.Contains(banks, bank) {
 		return nil, fmt.Errorf("bank %s is not among the participants: %s", Quote(bank), strings.Join(banks, ", "))
 	}
-	// Protocol 4 reads each file as strict CSV if it can.
+	// Protocol 4 (Reconcile unset) tries strict CSV first and falls back to the lenient parser.
 	openers := []opener{openStrict, open}
 	if rules.Reconcile {
 		openers = openers[1:]
@@ -85,9 +87,9 @@ type reader struct {
 	names     []string            // names of the member banks
 	members   map[string][]string // member names, keyed by tabular.Fold(name)
 	banks     map[string]*bank    // banks seen so far, by name
-	endpoints []Endpoint          // the zero Endpoint, then scored accounts, then all others
-	inMargin  bool                // reading the margin; edges and their id spellings are final
-	batch     int                 // size in bytes of each file's first batch
+	endpoints []Endpoint          // by account number: the zero Endpoint, scored accounts, then all others
+	inMargin  bool                // set while reading the margin file, which must not respell known ids
+	batch     int                 // size in bytes of the first batch of rows parsed in parallel
 
 	sinks      []sink
 	rows       []link // rows collected by addEdge
@@ -125,7 +127,7 @@ func (r *reader) isScored(number uint32) bool {
 }
 
 // admit assigns s its account number, registering the bank and account if they are new. It warns
-// about placeholders and suspect names.
+// about placeholder ids such as N/A, and about bank names and ids that look wrong.
 func (r *reader) admit(t *Table, s *side) {
 	if s.placeholder {
 		t.warn("a placeholder such as N/A is not an account: money from it counts as outside income, " +

@@ -16,8 +16,8 @@ func (l *Ledger) Rescore(accounts Input, scores []float64) ([]byte, error) {
 	return l.RescoreSent(accounts, scores, scores)
 }
 
-// RescoreSent is like [Ledger.Rescore], but writes sent to risk_score. Where scores[i] exceeds
-// sent[i], it is written to the private_score column, which is added if necessary.
+// RescoreSent is like [Ledger.Rescore], but writes sent[i] to the risk_score column. If scores[i]
+// is higher, it goes in the private_score column, which is added if necessary.
 func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, error) {
 	if len(scores) != len(l.Accounts) || len(sent) != len(scores) {
 		return nil, fmt.Errorf("%d scores for %d accounts", min(len(scores), len(sent)), len(l.Accounts))

@@ -22,12 +22,12 @@ type Rows struct {
 	begun bool // a non-empty row has been read
 
 	apostropheOnly bool // use protocol 4's unescaping; see cutApostrophe
-	multiline      bool // the last row has a line break in a field
+	multiline      bool // the most recently read row has a line break in a field
 }
 
-// NewRows returns a reader for text with the delimiter comma. If comma is 0, it uses whichever of
-// comma, semicolon, tab and vertical bar is most frequent in the header. A row is valid until the
-// next one is read.
+// NewRows returns a CSV reader for text. The comma argument is the field delimiter; if it is 0,
+// NewRows picks whichever of ',', ';', tab and '|' is most frequent in the header. A row is valid
+// until the next one is read.
 func NewRows(text io.Reader, comma rune) *Rows {
 	all := tabular.NewLines(text)
 	return newRows(&lineReader{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)

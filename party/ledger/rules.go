@@ -6,19 +6,21 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// Rules define what counts as income. All members of a session use the same rules.
+// Rules control how a bank's files are turned into a ledger and what counts as income. All members
+// of a session must agree on the fields that [Rules.Equal] compares.
 //
 // With OwnFunds, money that did not arrive by a transaction, mainly cash, is income from the
 // account to itself, and an account with no income keeps its score. Otherwise such money is
-// ignored, and an account with no income loses the fraction δ of its score, as in [vE24].
+// ignored, and an account with no income loses the fraction δ of its score in each iteration, as in
+// the paper that PROTOCOL.md cites as [vE24].
 type Rules struct {
 	OwnFunds bool
 	LeaveOut []string // transaction kinds to exclude
 	Outside  bool     // include income from non-member banks, with a score of 0
 
-	// Reconcile selects the rules of protocol 5: banks match pairs of accounts rather than amounts,
-	// the margin file can confirm a pair, LeaveOut excludes rows rather than whole edges, and ids
-	// are normalized.
+	// Reconcile selects the rules of protocol 5 and later: two banks' edges match even if their
+	// amounts differ, the margin file can confirm an edge, LeaveOut excludes rows rather than whole
+	// edges, and ids are normalized.
 	Reconcile bool
 
 	// Neighbourhood selects the neighbourhood method: scores propagate in both directions along
@@ -32,13 +34,14 @@ type Rules struct {
 	// Compact selects a compact, read-only ledger, whose Edges and Margin fields are nil; see the
 	// package documentation. The setting may differ between members.
 	Compact bool
-	// Absent lists the members that are not taking part this month. They are treated as
-	// non-members, but their names are never flagged as typing errors. It does not affect scores.
+	// Absent lists the members that are not taking part this month. Their names are never flagged
+	// as misspellings of another member's name. They are treated as non-members whether listed here
+	// or not, so Absent does not affect scores.
 	Absent []string
 
 	// HubLimit is the number of counterparties above which an account's neighbourhood risk is
-	// damped, or 0 for no limit; see [Hubs]. Each member chooses its own. It does not affect
-	// reading.
+	// scaled down, or 0 for no limit; see [Hubs]. Each member chooses its own limit, which does not
+	// affect how files are read.
 	HubLimit uint32
 }
 
@@ -54,7 +57,7 @@ func (r Rules) Compacted() Rules {
 	return r
 }
 
-// WithHubLimit returns the rules with HubLimit set to limit, or to 0 for the flow method.
+// WithHubLimit returns the rules with HubLimit set to limit, or to 0 if Neighbourhood is not set.
 func (r Rules) WithHubLimit(limit uint32) Rules {
 	r.HubLimit = 0
 	if r.Neighbourhood {

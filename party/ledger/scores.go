@@ -17,10 +17,12 @@ import (
 type Score struct {
 	ID             string
 	Initial, Final float64
-	Withheld       bool // the final score was not decrypted, since it could reveal a foreign account's score
+	Withheld       bool // the final score is suppressed, since it could reveal a foreign account's score
 
-	G     float64 // neighbourhood risk (neighbourhood method only); noise can make it negative
-	Local bool    // G and Final use only this bank's data: open_share or alert_share kept the joint score closed
+	G float64 // neighbourhood risk (neighbourhood method only); noise can make it negative
+	// Local is set if G and Final were computed from this bank's data alone, for example because
+	// open_share or alert_share prevented the release of the joint score.
+	Local bool
 }
 
 // Basis indicates whether a result was computed jointly, computed locally or withheld.
@@ -59,8 +61,9 @@ func scoreColumns() []string {
 }
 
 // FormatScores returns a CSV file with the columns id, initial_score and risk_score, sorted by id.
-// It adds g and basis for the neighbourhood method; otherwise it adds basis if any score is Local.
-// Numbers have 12 decimals, and withheld values are empty. It does not modify scores.
+// For results of the neighbourhood method it adds the columns g and basis; otherwise it adds the
+// basis column if any score is Local. Numbers have 12 decimals, and withheld values are empty. It
+// does not modify scores.
 func FormatScores(scores []Score) []byte {
 	end := scoreBasis // the columns in [scoreG, end) are omitted
 	if slices.ContainsFunc(scores, Score.hasG) {
@@ -98,10 +101,10 @@ func (s Score) Row() []string {
 	return row
 }
 
-// ParseScores parses the output of [FormatScores], or any CSV file with the same columns, under the
-// rules for an accounts file. The g column is ignored unless basis is also present. Without g,
-// basis may be an unrelated user column, so values other than "alone" are ignored. The result is
-// sorted by id.
+// ParseScores parses the output of [FormatScores], or any CSV file with the same columns, and
+// returns the scores sorted by id. Ids and scores are validated as in an accounts file. The g
+// column is ignored unless there is also a basis column. In a file without g, a column named basis
+// may hold unrelated data, so values other than "alone" are ignored.
 func ParseScores(f File) ([]Score, error) {
 	var scores []Score
 	err := EachScore(f, func(_ int, s Score) error {
@@ -124,8 +127,9 @@ func eachScore(f File, batch int, do func(line int, s Score) error) error {
 		return err
 	}
 	neighbourhood := t.Has(scoreG) && t.Has(scoreBasis)
-	// Distinguish an account named Total from a totals row: its initial score is formatted as by
-	// FormatScores and, with the neighbourhood method, it has a basis.
+	// Distinguish an account named Total from a totals row. An account's row has an initial score
+	// formatted as FormatScores writes it and, with the neighbourhood method, a value in the basis
+	// column.
 	t.reader.IsData = func(row []string) bool {
 		if neighbourhood && row[t.Field[scoreBasis]] == "" {
 			return false

@@ -11,12 +11,12 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Snapshot encodes or decodes the compact ledger of the files f, depending on c. For encoding, l
-// must be itemized. For decoding, only l.Rules may be set, and payments are skipped without
-// [Rules.Itemize]. The files may have moved since encoding. It is exported for riskprop's own
-// commands.
+// Snapshot writes l to c or, if c is reading, restores l from it. f gives the ledger's source
+// files, which may have moved since the snapshot was written. For writing, l must be compact and
+// have been read with [Rules.Itemize]. For restoring, l must be zero except for l.Rules, and the
+// payments are restored only if Itemize is set. Snapshot is exported for riskprop's own commands.
 func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
-	// Store the digest, since every reader needs it and hashing cannot be parallelized.
+	// Store the digest to avoid recomputing it on each load; hashing cannot be parallelized.
 	if c.Reading() {
 		digest := &cachedDigest{owner: l}
 		digest.once.Do(func() { c.Values(&digest.value) })
@@ -61,8 +61,8 @@ func (l *Ledger) restore(f Files, formerNames []string) {
 	parallel.Each(len(p.Endpoints), stride, func(i int) { p.Endpoints[i] = l.endpoint(uint32(i)) })
 }
 
-// dropUnused removes the endpoints that only payments refer to. nobody is the number of the zero
-// Endpoint.
+// dropUnused removes the endpoints in g.others that no edge or margin entry refers to, and
+// renumbers the rest. The nobody argument is the number of the zero Endpoint, which is kept.
 func (g *graph) dropUnused(nobody uint32) {
 	numbers := append(identity(int(nobody)+1), make([]uint32, len(g.others.offsets)-2)...)
 	for _, pair := range g.pairs {

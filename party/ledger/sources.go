@@ -12,26 +12,27 @@ type Sources struct {
 	accounts int
 	hops     iter.Seq[hop]
 	payers   boundedSets
-	agreed   *Sources // restricted to edges with status Agreed; nil if all have that status
+	agreed   *Sources // the same data for edges with status Agreed only; nil if all edges are Agreed
 }
 
-// hop is an arc that carries a score to one of this bank's accounts. Own accounts are numbered as
-// in Ledger.Accounts; foreign accounts have higher numbers.
+// hop is one step in which a score flows along an edge to one of this bank's accounts. This bank's
+// accounts are numbered as in Ledger.Accounts; foreign accounts have higher numbers.
 type hop struct {
 	period   int
 	from, to uint32
 }
 
-// Sources returns the sources for a subset of the ledger's edges, given as a reusable iterator.
+// Sources returns the foreign accounts that l's scores depend on, considering only the given edges.
 // [Sources.Payers] is capped at limit. With [Rules.Neighbourhood], payees also count as payers.
 func (l *Ledger) Sources(edges iter.Seq[Edge], limit int) *Sources {
 	c := (&Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts, Edges: slices.Collect(edges)}).Compact()
 	return c.MatchedSources(c.Unmatched(), limit)
 }
 
-// MatchedSources returns the sources for the edges that remain included after matching. A payer
-// counts towards min_sources only if both banks list the same amount. Otherwise a bank could edit
-// its own amounts to make all but one of an account's payers negligible.
+// MatchedSources is like [Ledger.Sources], but uses the edges that still carry scores after the
+// matching m. A payer counts towards min_sources only if both banks list the same amount. Otherwise
+// a bank could isolate one payer's score by editing its own amounts to make the other payers
+// negligible.
 func (l *Ledger) MatchedSources(m Matching, limit int) *Sources {
 	l = l.Compact()
 	s := newSources(len(l.Accounts), l.hops(m, false), limit)
@@ -41,10 +42,10 @@ func (l *Ledger) MatchedSources(m Matching, limit int) *Sources {
 	return s
 }
 
-// hops yields the hops along the included edges of a compact ledger. If agreedOnly is set, it uses
-// only edges with status Agreed.
+// hops yields a hop for each direction in which an edge carries a score to one of this bank's
+// accounts. l must be compact. If agreedOnly is set, only edges with status Agreed are used.
 func (l *Ledger) hops(m Matching, agreedOnly bool) iter.Seq[hop] {
-	own := uint32(len(l.Accounts)) // also the number of the zero endpoint
+	own := uint32(len(l.Accounts)) // count of this bank's accounts, and also the zero Endpoint's number
 	return func(yield func(hop) bool) {
 		for i := range l.Len() {
 			k := l.graph.link(i)
@@ -73,8 +74,8 @@ func newSources(accounts int, hops iter.Seq[hop], limit int) *Sources {
 
 func (s *Sources) isForeign(h hop) bool { return int(h.from) >= s.accounts }
 
-// Few reports whether account has at least one foreign payer, but fewer than minSources whose
-// amounts both banks agree on.
+// Few reports whether account has foreign payers, but fewer than minSources of them paid an amount
+// that both banks agree on.
 func (s *Sources) Few(account, minSources int) bool {
 	return s.Payers(account) > 0 && cmp.Or(s.agreed, s).Payers(account) < minSources
 }
@@ -83,10 +84,11 @@ func (s *Sources) Few(account, minSources int) bool {
 // created with.
 func (s *Sources) Payers(account int) int { return len(s.payers.of[account]) }
 
-// Withheld reports, for each account, whether min_sources suppresses its score. It does if
-// [Sources.Few] is true, or if the same test holds for all foreign accounts that the score depends
-// on, directly or through this bank's other accounts. minSources must not exceed the limit s was
-// created with.
+// Withheld reports, for each account, whether min_sources suppresses its score. A score is
+// suppressed if [Sources.Few] is true. It is also suppressed if it depends on foreign accounts,
+// directly or through this bank's other accounts, but fewer than minSources of them reach it along
+// Agreed edges. Nothing is suppressed if minSources is below 2. minSources must not exceed the
+// limit s was created with.
 func (s *Sources) Withheld(minSources, periods, iterations int) []bool {
 	withheld := make([]bool, s.accounts)
 	if minSources < 2 {
@@ -98,7 +100,8 @@ func (s *Sources) Withheld(minSources, periods, iterations int) []bool {
 		agreed = s.agreed.dependencies(minSources, periods, iterations)
 	}
 	for account := range withheld {
-		withheld[account] = s.Few(account, minSources) || (len(all.of[account]) > 0 && len(agreed.of[account]) < minSources)
+		fewDependencies := len(all.of[account]) > 0 && len(agreed.of[account]) < minSources
+		withheld[account] = s.Few(account, minSources) || fewDependencies
 	}
 	return withheld
 }
@@ -132,7 +135,8 @@ func (s *Sources) dependencies(limit, periods, iterations int) boundedSets {
 	return all
 }
 
-// boundedSets holds, for each own account, a set of at most limit foreign accounts.
+// boundedSets holds a set of foreign accounts for each of this bank's accounts. A set stops growing
+// when its size reaches limit.
 type boundedSets struct {
 	limit int
 	of    [][]uint32

@@ -1,7 +1,8 @@
 package ledger
 
-// Protocol 4 reads strict CSV. Stored runs and banks that have not upgraded depend on the resulting
-// digests, so the interpretation of a file accepted here must never change.
+// This file implements protocol 4's strict CSV reader. Stored runs, and banks that have not
+// upgraded, depend on the resulting ledger digests, so the interpretation of a file accepted here
+// must never change.
 
 import (
 	"bytes"
@@ -14,7 +15,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// errNotStrict never reaches users: the file is read again with [open].
+// errNotStrict indicates that a file is not strict CSV. Users never see it, because the file is
+// then read again with [open].
 var errNotStrict = errors.New("not strict CSV")
 
 // openStrict opens f as strict CSV, for protocol 4.
@@ -64,7 +66,7 @@ func (s *strictText) review(t *Table, problems int) bool {
 			t.warn("a quoted field spans lines that look like rows, which are ignored: remove any stray quotes")
 		}
 	}
-	t.multiline = false // reset here, since a row parsed by a fork bypasses t.Read
+	t.multiline = false // t.Read also resets this, but is not called for rows parsed in parallel
 	return problems == 0
 }
 
@@ -92,9 +94,9 @@ func (s *strictText) Skip(lines, size int) {
 	s.skipped += lines
 }
 
-// nextRecord returns the next record, guarding against huge ones because encoding/csv needs 100
-// bytes per field. If an oversized record has a single field or over a million, it is dropped if
-// blank and rejected otherwise.
+// nextRecord returns the next CSV record. It guards against huge records, because encoding/csv
+// needs about 100 bytes per field. A record longer than tabular.MaxRow bytes that fails
+// hasValidFieldCount is returned as an empty line if it is blank, and rejected otherwise.
 func (s *strictText) nextRecord() ([]byte, error) {
 	record, err := s.joinLines()
 	if len(record) > tabular.MaxRow && !s.hasValidFieldCount(record) {
@@ -131,8 +133,9 @@ func (s *strictText) joinLines() (record []byte, err error) {
 	}
 }
 
-// endsInStrayQuote reports whether the last quote in line, which must end inside quotes, comes
-// after other text in its field. encoding/csv rejects such a quote regardless of what follows.
+// endsInStrayQuote reports whether the last quote in line comes after other text in its field.
+// encoding/csv rejects such a quote regardless of what follows. A quote must still be open at the
+// end of line.
 func (s *strictText) endsInStrayQuote(line []byte) bool {
 	before := line[:max(0, bytes.LastIndexByte(line, '"'))]
 	field := bytes.TrimSpace(before[bytes.LastIndexByte(before, s.comma)+1:])
@@ -162,7 +165,7 @@ func cutApostrophe(text string) string {
 }
 
 // ambiguousAmount reports whether t is strict CSV and text is an amount such as 9.000, which is
-// read as 9 but might mean 9000.
+// read as 9 but might mean 9000. In a comma-separated file, the amount must also end in 0.
 func (t *Table) ambiguousAmount(text string) bool {
 	hasThreeDecimals := len(text) > 4 && text[len(text)-4] == '.'
 	if t.isStrict() && hasThreeDecimals && (t.Comma != ',' || strings.HasSuffix(text, "0")) {

@@ -11,7 +11,7 @@ import (
 // appearance: 0 is the zero Endpoint, followed by the bank's accounts.
 
 // compare orders links by period, destination and source. This matches the order of Ledger.Edges if
-// accounts are numbered in sorted endpoint order.
+// accounts are numbered in order of bank and id.
 func (k link) compare(o link) int {
 	if k.period != o.period {
 		return cmp.Compare(k.period, o.period)
@@ -20,7 +20,7 @@ func (k link) compare(o link) int {
 }
 
 // addUp sorts rows and merges them in place into one sum per account pair and period. It also
-// counts duplicate rows. Accounts must be numbered in sorted endpoint order.
+// counts duplicate rows. Accounts must be numbered in order of bank and id.
 func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 	parallel.Sort(rows, func(a, b link) int {
 		if c := a.compare(b); c != 0 || a.leftOut == b.leftOut {
@@ -38,11 +38,11 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 			previous = row
 			continue
 		}
-		if row == previous && row.source != 0 { // all non-member payers share number 0
+		if row == previous && row.source != 0 { // source 0 is any non-member payer, so equal rows may not be duplicates
 			repeated++
 		}
-		// With Reconcile, excluded rows, which sort last, are summed only if the pair has no
-		// included row.
+		// Excluded rows sort after the included rows of the same edge. With Reconcile, they are
+		// dropped unless the edge has no included row.
 		if sum := &sums[len(sums)-1]; !r.Reconcile || sum.leftOut == row.leftOut {
 			sum.amount, sum.leftOut = sum.amount.Add(row.amount), row.leftOut
 		}
@@ -75,9 +75,9 @@ func (r *reader) finish() *Ledger {
 	return l
 }
 
-// sortEndpoints returns the reader's account numbers in two orders: sorted is by bank and id, and
-// final is the order of [Ledger.Numbers]. It rearranges r.endpoints to match final, so no more rows
-// can be read.
+// sortEndpoints returns the reader's account numbers twice: first ordered by bank and id, then in
+// the order described at [Ledger.Numbers]. It rearranges r.endpoints into the second order, so no
+// more rows can be read afterwards.
 func (r *reader) sortEndpoints() (sorted, final []uint32) {
 	r.banks = nil // free the per-bank id tables
 	sorted = identity(len(r.endpoints))

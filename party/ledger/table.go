@@ -21,10 +21,11 @@ type Table struct {
 	Field   []int    // index in Row of each requested column, or -1 if absent
 	Row     []string // the current row
 	ignored []string // names of columns that were not requested
-	last    int      // line on which the current row ends
+	last    int      // starting line of the current row's last field, or line of its parse error
 	ended   bool     // a read error ended the input early
 
-	// The remaining fields are set by an opener. This package reads rows through the text field.
+	// The remaining fields are used only by tables that this package opens (see opener). Such
+	// tables read their rows through the text field.
 	text                 rowSource
 	reader               *tabular.Reader // used instead of Rows; nil for strict CSV
 	size, estimatedLines int64           // file size in bytes, and estimated line count
@@ -32,7 +33,7 @@ type Table struct {
 	rowWarnings          []rowWarning
 
 	// dateField is the index in Row of the date column, or -1. It is located separately from
-	// Columns so that it cannot cause a file to be rejected.
+	// Columns so that a duplicate or malformed date column does not cause the file to be rejected.
 	dateField int
 }
 
@@ -165,8 +166,8 @@ func (t *Table) id(column int) (string, error) {
 	return id, nil
 }
 
-// addID records in lines that id occurs on the current line. It returns an error if id is a
-// duplicate.
+// addID records the current line number for id in the lines table. It returns an error if id is
+// already there.
 func (t *Table) addID(column int, id string, lines *idtable.Table) error {
 	if line := lines.Get(id); line != 0 {
 		return t.errorf(column, "duplicate account %s, first seen on line %d", Quote(id), line)

@@ -9,11 +9,12 @@ type rowSource interface {
 	// review is called after each row with the error count so far, and reports whether to continue.
 	review(t *Table, problems int) bool
 
-	// fork prepares t, a copy of the table, to parse single lines while the original is idle. The
-	// returned function calls use if line is a complete row. It reports whether the line was parsed
-	// without changing reader state, such as the decimal mark.
+	// fork prepares t, a copy of the table, for parsing lines in another goroutine while the
+	// original is idle. The returned function parses one line and, if it is a complete row, calls
+	// the use callback. It returns false if the original must parse the line again, for example
+	// because the line determines the file's decimal mark.
 	fork(t *Table, use func()) func(line string) bool
-	Unread() (*tabular.Lines, int) // see [tabular.Reader.Unread]
+	Unread() (*tabular.Lines, int) // remaining input and its first line number; see [tabular.Reader.Unread]
 	Skip(lines, size int)
 }
 
