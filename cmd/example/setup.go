@@ -30,7 +30,7 @@ func createConsortium(dir string) (*config.Consortium, error) {
 		}
 		publics = append(publics, public)
 	}
-	consortium, err := config.NewConsortium(publics, 1) // one bank cannot decrypt, any two can
+	consortium, err := config.NewConsortium(publics, 1) // threshold 1: decryption requires two banks
 	if err != nil {
 		return nil, err
 	}
@@ -50,5 +50,6 @@ func loadConsortium(dir string, create bool) (*config.Consortium, error) {
 	return nil, fmt.Errorf("%w: run with -setup first", err)
 }
 
-// logName returns a name that differs between consortia, so that they can share a server.
+// logName derives the log's name from c's fingerprint, so that several consortia can share a
+// server.
 func logName(c *config.Consortium) string { return "EXAMPLE-" + c.Fingerprint()[:9] }

@@ -14,11 +14,14 @@ import (
 // Estimate predicts the remaining duration of a running session.
 type Estimate struct {
 	Note string `json:"note"` // human-readable summary of the estimate
-	// RoundsLeft includes the current round and counts all "flags" rounds as one; 0 means unknown.
-	RoundsLeft int        `json:"rounds_left,omitempty"`
-	Mean       float64    `json:"mean_seconds,omitzero"` // mean duration of comparable rounds or failed attempts
-	Seconds    float64    `json:"seconds,omitzero"`      // time left in the rounds that can be estimated
-	End        *time.Time `json:"end,omitempty"`         // expected end of the estimated rounds
+	// RoundsLeft is the number of rounds remaining, including the current one, or 0 if unknown. The
+	// rounds named "flags", whose number depends on the scores, count as one.
+	RoundsLeft int `json:"rounds_left,omitempty"`
+	// Mean is the mean duration of the completed rounds on which the estimate is based. During the
+	// search for a modulus, it is the mean duration of a failed attempt.
+	Mean    float64    `json:"mean_seconds,omitzero"`
+	Seconds float64    `json:"seconds,omitzero"` // estimated time left; may not cover all remaining rounds
+	End     *time.Time `json:"end,omitempty"`    // current time plus Seconds; nil if unknown or running late
 }
 
 // newEstimate returns the estimate for a running session.
@@ -59,7 +62,8 @@ func estimateScores(s Status, rest []string) *Estimate {
 	return e
 }
 
-// estimateKey extrapolates from the rounds completed since the modulus was found.
+// estimateKey estimates the time left in a key generation from the rounds completed since the
+// modulus was found.
 func estimateKey(s Status, rest []string) *Estimate {
 	e := &Estimate{RoundsLeft: len(rest), Note: "A modulus has been found. " + roundsLeft(rest)}
 	if e.measure(s, func(r Round) bool { return r.plan.Attempt == s.plan.Attempt && !r.plan.Search }) {

@@ -12,8 +12,8 @@ import (
 	"riskprop/party/propagate"
 )
 
-// Reach replays a session read-only, calling found at the start of each round until it returns
-// true. It is not an error if the log or the session ends first.
+// Reach replays a session without writing to log. It calls found at the start of each round, and
+// stops when found returns true. It is not an error if the log or the session ends first.
 func Reach(ctx context.Context, log bus.Log, machine *party.Machine, found func(party.Plan) bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -38,7 +38,9 @@ func Reach(ctx context.Context, log bus.Log, machine *party.Machine, found func(
 // yet reached.
 func (s *Description) EncryptionRound(ctx context.Context, log bus.Log) (int, error) {
 	if !s.Propagate.OwnKey() || s.CheckRoster() != nil {
-		return propagate.EncryptionRound(s.Propagate), nil // only a lower bound for protocol 6 with another roster
+		// A session with a different roster cannot be replayed. If it uses protocol 6, this result
+		// is only a lower bound.
+		return propagate.EncryptionRound(s.Propagate), nil
 	}
 	machine, err := s.Auditor(nil)
 	if err != nil {

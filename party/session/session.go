@@ -33,10 +33,10 @@ type Description struct {
 // maxAnnouncement is the maximum size of a propagation's first-round broadcast, in bytes.
 const maxAnnouncement = 16 << 10
 
-// Find returns the sessions on log with the given id: none, a key generation, a propagation, or
-// both. Because a single member can start a session of the other kind under the same id, Find
-// returns the one with more participants, or both if they tie. It fails if a selected session does
-// not match roster.
+// Find returns the sessions on log with the given id. A key generation and a propagation can share
+// an id, since any member can start either. In that case, Find returns the one that more members
+// have joined, or both if they tie. It fails if a session that it would return does not match
+// roster.
 func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([]*Description, error) {
 	if err := schema.ValidateSession(id); err != nil { // catches, for example, a file name passed as id
 		return nil, fmt.Errorf("%w: riskprop audit sessions lists the sessions of a log", err)
@@ -68,12 +68,12 @@ func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([
 	return found, nil
 }
 
-// Describe reads a session's description from log. It picks the most common manifest, preferring
-// manifests that match the roster; a replay checks whether all members agree. Invalid manifests are
-// ignored. If no member has sent a valid one, the error wraps bus.ErrNone.
+// Describe reads a session's description from log. It picks the most common valid manifest,
+// preferring manifests that match the roster. It does not check that all members agree; replaying
+// the session does that. If no member has sent a valid manifest, the error wraps bus.ErrNone.
 func Describe(ctx context.Context, log bus.Log, session party.Session) (*Description, error) {
 	s := &Description{Session: session, Accounts: make(map[string]int)}
-	most, same := 0, make(map[string]int) // number of members with the same manifest
+	most, same := 0, make(map[string]int) // same counts the members that sent each manifest
 	for _, name := range session.Roster.Names() {
 		one, err := SignedBy(ctx, log, session, name)
 		switch {
@@ -164,8 +164,8 @@ func (s *Description) read(name string, data []byte) (err error) {
 	return err
 }
 
-// check returns an error if a manifest names another session or failed validation. No honest party
-// would start with such a manifest.
+// check returns an error if id, the session ID in a manifest, differs from s.ID, or if
+// validationErr is non-nil. No honest party would send such a manifest.
 func (s *Description) check(id string, validationErr error) error {
 	if id != s.ID || validationErr != nil {
 		return fmt.Errorf("%w: no valid terms for this session", schema.ErrUntrusted)
@@ -191,7 +191,7 @@ func (s *Description) CheckRoster() error {
 		"with the consortium's file of that time under --consortium", s.ID)
 }
 
-// Deadline returns the session's deadline as a Unix time in seconds, or 0.
+// Deadline returns the session's deadline as a Unix time in seconds, or 0 if there is none.
 func (s *Description) Deadline() uint64 {
 	if s.Proto == schema.Keygen {
 		return s.Keygen.Deadline

@@ -8,7 +8,8 @@ import (
 )
 
 // Settings returns a sentence describing a propagation's method and disclosure limits. It returns
-// "" for a key generation, and for the "flow" method without limits.
+// "" for a key generation, and for the "flow" method if no minimum amount, noise or alert share is
+// set.
 func (s *Description) Settings() string {
 	m := s.Propagate
 	plainFlow := !m.Neighbourhood && m.MinAmount == 0 && m.Noise == 0 && m.AlertShare == 0

@@ -17,7 +17,7 @@ const (
 	Running State = "running" // waiting for members' heads or votes
 	Ended   State = "ended"   // finished with a result
 	Aborted State = "aborted" // a member aborted the session
-	Failed  State = "failed"  // the members' records are inconsistent
+	Failed  State = "failed"  // ended with an error, such as an invalid or inconsistent record
 )
 
 // Status describes a session's progress. The status command prints it as JSON. Times are log
@@ -29,8 +29,8 @@ type Status struct {
 	Settings string     `json:"settings,omitempty"` // see Description.Settings
 	State    State      `json:"state"`
 	EndedBy  string     `json:"ended_by,omitempty"` // the member that aborted
-	Culprit  string     `json:"culprit,omitempty"`  // the member that is blamed
-	Reason   string     `json:"reason,omitempty"`   // why there is no result, or no key yet
+	Culprit  string     `json:"culprit,omitempty"`  // the member blamed for the abort or failure, if any
+	Reason   string     `json:"reason,omitempty"`   // why the session was aborted, failed or cannot start
 	Code     string     `json:"code,omitempty"`     // abort code, such as schema.AbortDeadline
 	Round    int        `json:"round"`              // number of the current round, from 0
 	Name     string     `json:"name"`               // name of the current round
@@ -58,10 +58,10 @@ type Round struct {
 	First   time.Time `json:"first"`          // when the first head was stored
 	Last    time.Time `json:"last"`           // when the last head was stored
 	Spread  float64   `json:"spread_seconds"` // time between the first and last heads
-	Took    float64   `json:"took_seconds"`   // time from the previous round's Last to this round's
+	Took    float64   `json:"took_seconds"`   // seconds between the previous round's last head and Last
 
 	plan     party.Plan
-	excluded []string // absent members that were excluded from the session
+	excluded []string // members in Absent that the session is currently continuing without
 }
 
 // Head is one member's head in a round.
@@ -76,8 +76,8 @@ type Head struct {
 	Software string `json:"software,omitempty"`
 }
 
-// NewStatus returns the status of a session in which nothing has been sent. deadline is a Unix time
-// in seconds; 0 means none.
+// NewStatus returns a Status with no rounds and with State unset. deadline is a Unix time in
+// seconds; 0 means none.
 func NewStatus(session party.Session, deadline uint64, now time.Time) Status {
 	s := Status{
 		Session: session.ID, Protocol: session.Proto, Members: session.Roster.Names(),
@@ -90,7 +90,8 @@ func NewStatus(session party.Session, deadline uint64, now time.Time) Status {
 	return s
 }
 
-// Senders returns how many members sent a head other than an abort in the first round of phase.
+// Senders returns how many members sent a head other than an abort in the first round of the given
+// phase.
 func (s Status) Senders(phase string) int {
 	for _, r := range s.Rounds {
 		if r.plan.Phase == phase {

@@ -82,8 +82,8 @@ func (s Status) groups(all bool) []group {
 	return groups
 }
 
-// cells returns g's table row, showing the total size, total duration and maximum spread of its
-// rounds.
+// cells returns g's table row. It shows the total size and duration of g's rounds, and their
+// largest Round.Spread.
 func (g group) cells(describe bool) []string {
 	first, last := g.rounds[0], g.rounds[len(g.rounds)-1]
 	number, name := fmt.Sprint(first.Round), first.Name
@@ -113,8 +113,8 @@ func (g group) cells(describe bool) []string {
 	return []string{number, name, human.Size(bytes), human.Duration(took), human.Duration(spread), first.senders()}
 }
 
-// senders returns the "sent by" cell, which lists the members that sent in r and the status of the
-// others.
+// senders returns the table's "sent by" cell for r. It says which members sent a head, and which
+// aborted or are awaited, missing or excluded.
 func (r Round) senders() string {
 	var sent, ended, aborted, parts []string
 	for _, h := range r.Heads {
@@ -188,8 +188,8 @@ func (s Status) Sentences() []string {
 	return append(list, s.Estimate.Note)
 }
 
-// afterDeadline returns a sentence stating consequence if the deadline has passed, and nil
-// otherwise.
+// afterDeadline returns a sentence that says how long ago the deadline passed and ends with the
+// given consequence. It returns nil if no deadline has passed.
 func (s Status) afterDeadline(consequence string) []string {
 	if s.Deadline == nil || !s.Now.After(*s.Deadline) {
 		return nil
@@ -231,7 +231,7 @@ func (t *Tracker) describe(e node.Event) string {
 	}
 	text += fmt.Sprintf(" sent %s, %s", human.Count(e.Parts, "part"), human.Size(e.Bytes))
 	switch {
-	case e.Round == t.number && slices.Contains(t.awaited, e.Party): // all heads have arrived
+	case e.Round == t.number && slices.Contains(t.awaited, e.Party): // still awaited, so its vote is needed
 		text += "; now the members vote to complete the round"
 	case e.Round == t.number && len(t.awaited) > 0:
 		text += "; waiting for " + human.List(t.awaited)

@@ -15,21 +15,21 @@ import (
 	"riskprop/schema"
 )
 
-// Tracker follows a session's progress by replaying it on an auditor's machine and observing the
-// node's events.
+// Tracker follows a session's progress by replaying the log with [node.Run] and recording the
+// resulting events.
 type Tracker struct {
 	Settings string // copied into [Status]; see [Description.Settings]
 
-	// Applied is passed to the node; see [node.Config].
+	// Applied, if non-nil, is called after each head or part is read; see [node.Config].
 	Applied func(bus.Record, schema.Event, error)
 
 	log         bus.Log
 	session     party.Session
-	machine     *party.Machine // owned by the node during Run
+	machine     *party.Machine // owned by node.Run while Run is in progress
 	deadline    uint64         // Unix time in seconds, or 0 for none
 	partTimeout time.Duration
 	watch       bool         // whether to wait for new records until the session ends
-	onHead      func(string) // receives a description of each new head once caught up; may be nil
+	onHead      func(string) // receives descriptions of new heads and votes (see Follow); may be nil
 	onChange    func()       // called whenever everything on the log has been read; may be nil
 
 	mu       sync.Mutex
@@ -83,8 +83,9 @@ func (t *Tracker) Run(ctx context.Context, logger zerolog.Logger) error {
 }
 
 // Follow is like Run, but waits for the session to end. It calls onChange whenever it catches up
-// with the log. After first catching up, it calls onHead with a description of each new head.
-// Either may be nil; onHead must not call the tracker's methods.
+// with the log. After first catching up, it calls onHead with a description of each new head and
+// each vote to omit members. Either callback may be nil; onHead must not call the tracker's
+// methods.
 func (t *Tracker) Follow(ctx context.Context, logger zerolog.Logger, onHead func(string), onChange func()) error {
 	t.watch = true
 	t.onHead = onHead
@@ -127,8 +128,9 @@ func (t *Tracker) observe(e node.Event) {
 	}
 }
 
-// announce passes a description of t.pending to onHead. It is deferred until a later event, because
-// the description includes the head's effect on the round.
+// announce clears t.pending, first passing its description to onHead if the tracker has caught up
+// with the log. A head is not announced on arrival, because its effect on the round is not yet
+// known.
 func (t *Tracker) announce() {
 	if t.pending != nil && t.caughtUp && t.onHead != nil {
 		t.onHead(t.describe(*t.pending))

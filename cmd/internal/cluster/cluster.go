@@ -32,8 +32,9 @@ type Config struct {
 
 // Network proxies the connections from banks to servers, and between servers.
 type Network interface {
-	// Via returns the host:port to dial in place of address. from names the dialling bank or
-	// server, such as nats-1, and to names the target server.
+	// Via returns the host:port of a proxy for address. The from argument is the name of the
+	// dialling bank or server, such as nats-1, and the to argument is the name of the target
+	// server.
 	Via(from, to, address string) (string, error)
 	// Blackhole returns a host:port that never answers.
 	Blackhole() string
@@ -44,11 +45,11 @@ type Cluster struct {
 	Config
 	Servers   []*Process
 	Addresses []string            // URLs of the servers
-	via       map[string][]string // server URLs through Network, keyed by bank
+	via       map[string][]string // proxied server URLs for each bank; nil if Network is nil
 	watch     *Process            // runs "riskprop log watch"; nil with a single server
 
 	alive context.Context
-	fail  context.CancelCauseFunc // cancels alive when a server exits or the watcher crashes
+	fail  context.CancelCauseFunc // cancels alive if a server exits unexpectedly or the watch process crashes
 }
 
 // New writes a cluster's files, starts its servers and creates the log. The caller must call Stop.
@@ -98,7 +99,8 @@ func (c *Cluster) startWatch() {
 	c.watch.Start()
 }
 
-// process returns an unstarted riskprop process that runs in path.work and logs to path.log.
+// process returns an unstarted riskprop process with working directory path+".work" and log file
+// path+".log".
 func (c *Cluster) process(path string, args ...string) *Process {
 	return &Process{
 		Path: c.Binary,
@@ -134,8 +136,8 @@ func (c *Cluster) Stream(ctx context.Context) (string, error) {
 		"--quota", fmt.Sprint(c.Quota))
 }
 
-// CreateLog creates the log. It retries for 90 seconds, because the servers must first elect their
-// leaders.
+// CreateLog creates the log. It retries for up to 90 seconds, because newly started servers must
+// first elect their leaders.
 func (c *Cluster) CreateLog(ctx context.Context) error {
 	for deadline := time.Now().Add(90 * time.Second); ; {
 		_, err := c.Stream(ctx)

@@ -74,7 +74,8 @@ func (c *Cluster) divertBanks() error {
 }
 
 // divertRoutes routes connections between servers through c.Network. Each server advertises an
-// unresponsive address, so that the others cannot discover its direct one.
+// unresponsive address, so that the other servers cannot learn its real address and bypass the
+// proxy.
 func (c *Cluster) divertRoutes(firstPort int) error {
 	for i := range c.ServerCount {
 		path := c.Path("nats", ServerName(i)+".conf")

@@ -15,8 +15,8 @@ func (c *Cluster) Home(name string, parts ...string) string {
 	return c.Path(append([]string{"identities", name}, parts...)...)
 }
 
-// Invite creates an invitation and joins every bank to it. session and codes are the contents of
-// the session file and the bank codes file.
+// Invite creates an invitation and runs "riskprop join" for every bank. The session and codes
+// arguments are the contents of the session file and the bank codes file.
 func (c *Cluster) Invite(ctx context.Context, session, codes string) error {
 	sessionFile, codesFile := c.Home(operator, "session.yaml"), c.Home(operator, "codes.yaml")
 	err := errors.Join(os.WriteFile(sessionFile, []byte(session), 0o600), os.WriteFile(codesFile, []byte(codes), 0o600))
@@ -46,8 +46,8 @@ func (c *Cluster) Invite(ctx context.Context, session, codes string) error {
 	return nil
 }
 
-// Command returns an unstarted process that runs a subcommand as bank, using the configuration
-// written by Invite.
+// Command returns an unstarted process that runs a subcommand for the given bank, using the
+// configuration written by Invite.
 func (c *Cluster) Command(bank string, args ...string) *Process {
 	p := c.process(c.Home(bank, args[0]), args...)
 	p.Env = []string{"RISKPROP_CONFIG=" + c.Home(bank, "config.yaml")}

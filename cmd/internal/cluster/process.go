@@ -35,7 +35,7 @@ type Process struct {
 type run struct {
 	cmd        *exec.Cmd
 	start, end time.Time
-	claimed    atomic.Bool   // set by Kill or on exit; the first to set it decides whether the run was killed
+	claimed    atomic.Bool   // set by Kill and by monitor; the run counts as killed if Kill sets it first
 	done       chan struct{} // closed once the program has exited and all output is handled
 	succeeded  bool          // exited with status 0 and was not killed
 }
@@ -138,8 +138,8 @@ func (p *Process) Kill() bool {
 	return true
 }
 
-// Freeze suspends the program until wait returns, to simulate an overloaded machine. It reports
-// whether the program was suspended.
+// Freeze simulates an overloaded machine: it suspends the program, calls wait, and resumes the
+// program. It reports whether the program was suspended.
 func (p *Process) Freeze(wait func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -2,8 +2,9 @@ package cluster
 
 import "syscall"
 
-// attributes makes the child die with its parent, even if the parent is killed. The child gets its
-// own process group, so Ctrl-C reaches only the parent, which then stops it.
+// attributes returns settings that make a child process die with its parent, even if the parent is
+// killed. The child gets its own process group, so Ctrl-C reaches only the parent, which then stops
+// the child.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
 }

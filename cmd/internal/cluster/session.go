@@ -16,11 +16,12 @@ type SessionConfig struct {
 
 	KeyBits int // size of the key to generate
 
-	KeySession          string // session whose key a version 2 propagation uses
+	KeySession          string // ID of the key generation whose key to use; ignored if AlertShare > 0
 	Periods, Iterations int
 	Delta               string
-	// AlertShare, if positive, selects a version 3 propagation, which uses KeyBits and ignores
-	// KeySession.
+	// AlertShare is the largest fraction of its accounts for which a bank gets scores. If it is
+	// positive, the session is a propagation that generates its own key of KeyBits bits (session
+	// file version 3).
 	AlertShare float64
 
 	// Line is called with every line that a party prints. Calls for different parties may be
@@ -133,7 +134,7 @@ func (s *Session) ended(bank string, err error) {
 	s.ends <- err
 }
 
-// Round is the line that a party prints when it has completed a round.
+// Round holds the fields of the JSON log line that a party prints when it completes a round.
 type Round struct {
 	Session string
 	Round   int    // round number, starting at 0

@@ -28,17 +28,19 @@ const (
 	maxAttempts = 4 // remote attempts before a job is computed locally
 )
 
-// Stats counts the jobs of a party.
+// Stats counts the jobs that a Pool has computed remotely and locally. Repeated counts failed
+// remote attempts, except when no worker was listening.
 type Stats struct {
 	Remote, Repeated, Local int64
 	Wrong                   []string // workers that have given a wrong answer
 }
 
-// Pool is a party's [job.Runner].
+// Pool is a [job.Runner] that sends a party's jobs to remote workers, and computes them locally if
+// that fails.
 type Pool struct {
 	client.Hooks
 	replyTimeout time.Duration // timeout for each reply to a job
-	maxJobTime   time.Duration // time limit for a job that the worker keeps acknowledging
+	maxJobTime   time.Duration // total time a worker may take for one job, even if it keeps replying
 
 	ctx      context.Context
 	stop     context.CancelFunc
@@ -47,14 +49,16 @@ type Pool struct {
 	buffers  chan []byte   // free encoding buffers; limits the jobs in flight
 	cores    chan struct{} // semaphore limiting concurrent local jobs
 
-	mu        sync.Mutex
-	nc        *conn // the last connection; may be nil or closed
-	stats     Stats
-	used      map[string]int       // number of accepted answers, by worker
-	wrong     map[string]bool      // workers that returned a wrong answer
-	slow      map[string]time.Time // when each slow worker's replies are accepted again
-	heard     time.Time            // time of the last accepted reply
-	localOnly bool                 // no worker is usable, so jobs are computed locally
+	mu    sync.Mutex
+	nc    *conn // most recent connection; may be nil or closed
+	stats Stats
+	used  map[string]int  // number of accepted answers, by worker
+	wrong map[string]bool // workers that returned a wrong answer
+	// slow maps each worker that exceeded maxJobTime to the time until which its replies are
+	// rejected.
+	slow      map[string]time.Time
+	heard     time.Time // time of the last accepted reply
+	localOnly bool      // no worker is usable, so jobs are computed locally
 }
 
 // Start returns a pool that connects to the workers' server and reconnects as needed. Once ctx is
@@ -146,7 +150,7 @@ func (p *Pool) Limit() int {
 	var nc *conn
 	p.locked(func() { nc = p.nc })
 	if nc == nil {
-		return job.MinLimit // small enough for any accepted server
+		return job.MinLimit // dial rejects servers whose message size limit is lower
 	}
 	return max(job.MinLimit, nc.limit())
 }
@@ -229,8 +233,8 @@ func (p *Pool) recordFailure(err error, failures int) {
 	}
 }
 
-// ask sends a job to the queue group. It returns the results if they pass the checks, and the name
-// of the worker.
+// ask sends the job in data to one of the workers and waits for the answer. It returns the results,
+// if they pass [job.Computer.Check], and the worker's name.
 func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string, err error) {
 	replies, err := nc.SubscribeSync(nc.NewInbox()) // a fresh inbox excludes late answers to earlier attempts
 	if err != nil {
@@ -238,7 +242,7 @@ func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string,
 	}
 	defer replies.Unsubscribe() // fails only if the connection is broken
 	if err := nc.PublishRequest(subject, replies.Subject, data); err != nil {
-		nc.Close() // a write has failed, or max_payload has shrunk
+		nc.Close() // force a reconnect: a write failed, or the server lowered its max_payload
 		return nil, "", err
 	}
 	for begun := time.Now(); ; {
@@ -267,8 +271,9 @@ func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string,
 	}
 }
 
-// recordReply records a worker's reply to a job that has been running for age. It returns an error
-// if the worker is too slow or has returned a wrong result.
+// recordReply records a reply from the named worker; age is the time since the job was sent. It
+// returns an error if the worker has ever returned a wrong result or has recently exceeded
+// p.maxJobTime.
 func (p *Pool) recordReply(name string, age time.Duration) (err error) {
 	back := false
 	p.locked(func() {

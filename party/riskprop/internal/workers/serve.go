@@ -37,7 +37,8 @@ type worker struct {
 // successful connection.
 func Serve(ctx context.Context, c config.Workers, hooks client.Hooks) error {
 	host, _ := os.Hostname()
-	name := fmt.Sprintf("%.64s/%d/%.6s", host, os.Getpid(), rand.Text()) // containers can share host and pid
+	// The random suffix distinguishes containers that have the same host name and process ID.
+	name := fmt.Sprintf("%.64s/%d/%.6s", host, os.Getpid(), rand.Text())
 	return newWorker(name, hooks).run(ctx, c)
 }
 
@@ -114,8 +115,8 @@ func (w *worker) serve(ctx context.Context, nc *conn) error {
 	return errLost
 }
 
-// answer waits for a free core, computes the job and sends the result. It sends periodic
-// acknowledgements meanwhile.
+// answer waits for a free core, computes the job and sends the result. Meanwhile, it sends periodic
+// empty replies so that the party does not time out.
 func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 	finished := make(chan struct{})
 	go func() {

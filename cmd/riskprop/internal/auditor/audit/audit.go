@@ -170,9 +170,9 @@ func show(u *ui.UI, asJSON bool, result any, text string) error {
 	return nil
 }
 
-// manyAccounts is the total account count at which limitHeap makes garbage collection more
-// frequent. At that size the heap is mostly packed scores, which hold no pointers, so collections
-// are cheap.
+// manyAccounts is the total number of accounts at or above which limitHeap makes garbage collection
+// more frequent. At that size the heap is mostly packed scores, which hold no pointers, so
+// collections are cheap.
 const manyAccounts = 1_000_000
 
 func limitHeap(s *session.Description) {

@@ -90,7 +90,7 @@ func (o ReplayOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return cmp.Or(err, verdict, only.Err())
 }
 
-// hasFailure reports whether a session failed, was aborted, or could not be verified to its end.
+// hasFailure reports whether verification failed, or any session in report was aborted or failed.
 func hasFailure(report *verify.Report) bool {
 	return !report.Holds || slices.ContainsFunc(report.Sessions, func(s *verify.Session) bool {
 		return s.State == session.Aborted || s.State == session.Failed
@@ -105,7 +105,8 @@ type verdictLine struct {
 	Warnings []string `json:"warnings"`
 }
 
-// view returns the selected view. It writes to held, except that --follow and --json stream to u.
+// view returns the view that the flags select. The view writes directly to u with --follow or
+// --json, and otherwise to the buffer held.
 func (o ReplayOptions) view(u *ui.UI, held *rounds.Buffer) rounds.View {
 	var out rounds.Printer = held
 	if o.Follow {
@@ -128,7 +129,7 @@ func refuseFolders(files []string) error {
 		if info, err := os.Stat(file); err != nil || !info.IsDir() {
 			continue
 		}
-		party := filepath.Join(file, "auditor") // a trial keeps its auditor in this subfolder
+		party := filepath.Join(file, "auditor") // the demo's trial setup keeps the auditor's files here
 		if _, err := os.Stat(party); err != nil {
 			party = file
 		}

@@ -30,8 +30,8 @@ type ListOptions struct {
 	flags.Lag
 }
 
-// oneFile is a file flag that cannot be repeated. A second value would otherwise replace the first,
-// silently dropping its sessions from the list.
+// oneFile is a file flag that cannot be repeated. With a plain string, a second --consortium would
+// replace the first, and the first consortium's sessions would silently go unlisted.
 type oneFile string
 
 func (f *oneFile) UnmarshalText(text []byte) error {
@@ -100,7 +100,7 @@ type ExportOptions struct {
 	flags.Lag
 }
 
-// Run writes a session to a file.
+// Run exports a session's records to an evidence file.
 func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	options, err := Options{
 		Config:     o.Config,
@@ -130,7 +130,7 @@ type GrantOptions struct {
 	flags.Lag
 }
 
-// Run writes the keys of a member for one session to an encrypted file.
+// Run writes a member's keys for one session to a passphrase-encrypted file.
 func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	options, err := Options{
 		Config:     o.Config,

@@ -63,11 +63,11 @@ func (l *fieldList) add(name, value string) {
 	}
 }
 
-// fields returns lines describing e's content and the reducer's resulting state.
+// fields returns lines describing e's content and the session's state after e.
 func fields(e audit.Event) (l fieldList) {
 	if e.Kind == "sealed" {
 		l.add("content", strings.TrimPrefix(e.Content+", sealed for "+e.To, ", "))
-		return l // an auditor's reducer does not read sealed parts, so there is no new state
+		return l // an auditor cannot decrypt sealed parts, so there is no new state to show
 	}
 	l.add("content", e.Content)
 	if e.Head != nil {
@@ -118,7 +118,8 @@ func (l *fieldList) addPart(part *audit.DecodedPart) {
 	l.add("values", values)
 }
 
-// state describes the reducer's state in a line.
+// state returns a one-line summary of the heads and votes received in s, and of what is still
+// awaited.
 func state(s party.State) string {
 	var facts []string
 	add := func(format string, names []string) {
@@ -129,7 +130,7 @@ func state(s party.State) string {
 	add("heads of %s", s.Heads)
 	add("votes of %s", s.Votes)
 	if len(s.Waiting) > 0 && slices.Contains(s.Heads, s.Waiting[0]) {
-		add("waiting for more from %s", s.Waiting) // the head has arrived, but a vote or withheld part has not
+		add("waiting for more from %s", s.Waiting) // the member's head has arrived; a vote or part is pending
 	} else {
 		add("waiting for %s", s.Waiting)
 	}

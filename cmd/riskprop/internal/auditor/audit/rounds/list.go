@@ -27,7 +27,7 @@ func (l *list) Begin(s *session.Description) {
 }
 
 func (l *list) Event(e audit.Event) {
-	if e.Bytes > 0 { // skip fault events that merely refer to a record
+	if e.Bytes > 0 { // skip events that only report a fault and carry no record
 		l.ui.Say("%5d  %-12s  %-8s  %-*s → %-*s  %8s  %s",
 			e.Round, e.Name, e.Kind, l.width, e.From, l.width, e.To, human.Size(int64(e.Bytes)), human.Uncut(e.Subject))
 	}

@@ -7,13 +7,15 @@ import (
 	"riskprop/party/session"
 )
 
-// maxNotes limits how many ignored records are listed, since any member can write such records.
+// maxNotes limits how many ignored records are listed, so that a member cannot flood the overview
+// with them.
 const maxNotes = 5
 
 // stageRow is the table's row format. With a 30-character summary, it fits in 80 columns.
 const stageRow = "%7s  %-12s  %-16s %8s  %s"
 
-// overview shows a line for each phase and each stage.
+// overview is a View that prints a heading for each protocol phase and a row for each
+// [audit.Stage].
 type overview struct {
 	ui      Printer
 	phase   string   // phase of the last row printed; empty before a session's first row
