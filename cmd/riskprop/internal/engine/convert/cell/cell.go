@@ -33,8 +33,8 @@ var (
 		`acc(oun)?t($|[^r])|konto|rekening|compte|customer|client|kunde|user|payer|payee|sender|receiver|benefic|pruf`)
 )
 
-// IsStatusHeader reports whether name may be the header of a payment's own status, as opposed to
-// that of an alert, a review or an account.
+// IsStatusHeader reports whether a column name suggests the status of a payment, rather than the
+// status of something else, such as an alert or an account.
 func IsStatusHeader(name string) bool {
 	return namesStatus(name) && !namesOtherSubject(tabular.Fold(name))
 }

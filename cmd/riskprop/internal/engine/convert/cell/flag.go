@@ -17,7 +17,7 @@ func ParseFlag(text string) (set, known bool) {
 type StatusFlag struct {
 	Field    int
 	Unbooked bool // flag value that marks a row as not booked
-	Pending  bool // an unbooked row awaits booking, rather than cancelling the payment
+	Pending  bool // marked rows are awaiting booking, as opposed to rejected or cancelled
 }
 
 // Marks reports whether the cell value text marks its row as not booked.

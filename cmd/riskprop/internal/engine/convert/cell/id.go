@@ -6,8 +6,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// CutFraction splits a number such as 41.0 at its decimal mark. For other input it returns text,
-// "".
+// CutFraction splits an unsigned decimal such as 41.0 at its point or comma. Any other text is
+// returned unchanged, with an empty fraction.
 func CutFraction(text string) (whole, fraction string) {
 	rest := strings.TrimLeft(text, "0123456789")
 	hasDecimalMark := len(rest) >= 2 && (rest[0] == '.' || rest[0] == ',')
@@ -17,8 +17,8 @@ func CutFraction(text string) (whole, fraction string) {
 	return text[:len(text)-len(rest)], rest[1:]
 }
 
-// AsWhole strips a zero fraction, turning 9.0 into 9. Data frames write integers that way if their
-// column has an empty cell. Other text is unchanged.
+// AsWhole strips a zero fraction, turning 9.0 into 9, and leaves other text unchanged. Data frame
+// libraries write integers as 9.0 if the column has an empty cell.
 func AsWhole(text string) string {
 	if !strings.HasSuffix(text, "0") {
 		return text
@@ -56,8 +56,8 @@ func NormalAccountID(id string) string {
 // apostrophes, and a trailing ".0".
 func NormalPaymentID(text string) string { return strings.TrimLeft(AsWhole(text), "'0") }
 
-// IsLostID reports whether a spreadsheet or a data frame has rounded an id, or replaced it by an
-// error.
+// IsLostID reports whether text looks like an id that was corrupted on export: a rounded number, or
+// a spreadsheet error such as #N/A.
 func IsLostID(text string) bool { return ledger.IsRounded(text) || IsFailedLookup(text) }
 
 // IsFailedLookup reports whether text is a spreadsheet error value such as #N/A.

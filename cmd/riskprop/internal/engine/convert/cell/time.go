@@ -13,8 +13,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Day counts days since 1970 or since the start of a simulation. If the tables use periods, it is a
-// period number.
+// Day is a number of days since 1 January 1970 or since the start of a simulation. If the time
+// column holds period numbers, Day is the period number instead.
 type Day int32
 
 const secondsPerDay = 24 * 60 * 60
@@ -24,9 +24,9 @@ type Clock struct {
 	config.Time
 
 	Unread bool // the last value read ends in an unrecognized time zone
-	Moved  bool // the last value read falls on another day in UTC, and Zone is nil
+	Moved  bool // Zone is nil, and converting the last value read to UTC changed its date
 
-	Swappable bool // numeric day and month precede the year, so they could be swapped
+	Swappable bool // the layout is like DD/MM/YYYY, where day and month are easily confused
 	minutes   Span // range of times seen, in minutes after midnight UTC; tracked if Zone is nil
 
 	dates *dates.Parser
@@ -130,7 +130,8 @@ func (c *Clock) parseDate(text string) (Day, error) {
 // are required, since 1500 could be 00:15:00 without its leading zeros.
 var IsTimeOfDay = Matcher(`^(\d\d?[:h]\d\d|\d\d\.?\d\d\.?\d\d)`)
 
-// ReadAt is like Read, but takes the time of day separately in at. date must be valid for Read.
+// ReadAt is like Read for tables that have the date and the time of day in separate columns. The
+// caller must have validated the date with Read.
 func (c *Clock) ReadAt(date, at string) (Day, error) {
 	if c.Layout == "" {
 		return c.Read(date)
@@ -143,13 +144,14 @@ func (c *Clock) ReadAt(date, at string) (Day, error) {
 	return c.inZone(s)
 }
 
-// inZone returns the day in the consortium's zone. A date without a time of day is not converted.
+// inZone returns the day on which s falls in the consortium's time zone, or in UTC if none is set.
+// A date without a time of day is not converted.
 func (c *Clock) inZone(s dates.Stamp) (Day, error) {
 	if s.Unread && c.Zone != nil {
 		return 0, errors.New("the time zone is unknown or ambiguous (export an offset such as +01:00)")
 	}
 	at := s.Wall
-	if c.Zone == nil && at.Hour() == 0 && at.Minute() == 0 { // databases export a date as local midnight
+	if c.Zone == nil && at.Hour() == 0 && at.Minute() == 0 { // treat 00:00 as a plain date, as databases export it
 		s.Timed = false
 	}
 	if zone := cmp.Or(s.Zone, c.ExportZone); s.Timed && zone != nil {
@@ -162,14 +164,15 @@ func (c *Clock) inZone(s dates.Stamp) (Day, error) {
 	return DayOf(at), nil
 }
 
-// AtMidnight reports whether all times so far look like local midnight east of Greenwich converted
-// to UTC, which would make the dates a day early. It allows a one-hour difference for summer time.
+// AtMidnight reports whether all times read so far look like midnight in a zone east of Greenwich,
+// expressed in UTC (such as 23:00). If so, the dates are a day early. The times may differ by one
+// hour, to allow for summer time.
 func (c *Clock) AtMidnight() bool {
 	first, last := c.minutes.First, c.minutes.Last
 	return first >= 11*60 && first%15 == 0 && (last == first || last == first+60)
 }
 
-// MayBeMidnight reports whether further times might still affect AtMidnight.
+// MayBeMidnight reports whether reading more times could still change the result of AtMidnight.
 func (c *Clock) MayBeMidnight() bool {
 	m := c.minutes
 	return c.Zone == nil && c.Layout != "" && (!m.Set || (m.First >= 11*60 && m.Last <= m.First+60))

@@ -1,5 +1,5 @@
-// Package columns finds the columns that a mapping names in the header of a table, and decides
-// which source fits a table best.
+// Package columns locates a mapping's columns in the header of a table, and decides which of the
+// mapping's sources (table layouts) fits the table best.
 package columns
 
 import (
@@ -35,7 +35,7 @@ const (
 	Count
 	ID
 	IDPart
-	FirstCondition // first filter column; see conditions
+	FirstCondition // first of the columns that the "only", "skip" and "reversals" filters test
 )
 
 // Accounts lists the transaction columns that hold an account id.
@@ -128,7 +128,7 @@ type Binding struct {
 	Names    []string // each column's name in the mapping, or "" if unmapped
 	Fields   []int    // each column's index in a row, or -1 if unmapped
 	IsList   bool     // the table is a customer list, not a table of transactions
-	Patterns []string // the table's path must match one of these; nil allows any path
+	Patterns []string // globs, one of which the table's path must match; nil allows any path
 }
 
 // Bind locates the columns of s in header. It tries the transaction columns first, then the
@@ -161,9 +161,10 @@ func Bind(s *config.Source, header []string) (Binding, error) {
 // ByName reports whether any column is specified by name rather than by position.
 func (b Binding) ByName() bool { return len(namesIn(b.Names)) > 0 }
 
-// YieldsTo reports whether other is a more specific binding of the same file than b. The criteria,
-// in order, are: having a path pattern, specifying columns by name, reading transactions, and
-// mapping a strict superset of the fields.
+// YieldsTo reports whether other takes precedence over b when both fit the same file. The first
+// criterion on which they differ decides: having a path pattern, specifying columns by name, and
+// reading transactions rather than customers. If both specify columns by name, mapping a strict
+// superset of the fields breaks a tie.
 func (b Binding) YieldsTo(other Binding) bool {
 	exceeds := func(x, y Binding) bool {
 		return slices.ContainsFunc(x.Fields, func(field int) bool { return !slices.Contains(y.Fields, field) })
@@ -182,7 +183,7 @@ func (b Binding) YieldsTo(other Binding) bool {
 // conditions returns the filters of m. Filter i uses column FirstCondition+i.
 func conditions(m *config.Map) []config.Condition { return slices.Concat(m.Only, m.Skip, m.Reversals) }
 
-// MainSource is the source name of a mapping's top-level layout.
+// MainSource is the name of the layout described at the top level of a mapping, outside "sources".
 const MainSource = "main"
 
 // Locate returns the index of each column in header, or -1 where the column name is empty.

@@ -46,7 +46,7 @@ func Load(name string) (*config.Map, error) {
 // dataSet describes how to tell a preset's files from those of other simulators, which use the same
 // column names but represent time, cash or labels differently.
 type dataSet struct {
-	unused     []string // published columns that the preset does not map
+	unused     []string // columns of the data set that the preset does not map
 	foreign    []string // columns that identify a similar but different data set
 	positional string   // substring required in the names of columns mapped by position
 	kinds      []string // valid transaction kinds; nil allows any
@@ -72,8 +72,8 @@ var dataSets = map[string]dataSet{
 // OtherDataSet is the advice shown when a file does not match the chosen preset.
 const OtherDataSet = "for a different data set, draft a mapping with riskprop prepare --suggest FILE"
 
-// CheckHeader returns the columns of a transactions header that preset does not know. It returns an
-// error if the header belongs to a different data set.
+// CheckHeader returns the columns in header that are not part of the preset's data set. It returns
+// an error if header appears to belong to a different data set.
 func CheckHeader(preset string, header, names []string, fields []int) (unknown []string, err error) {
 	set := dataSets[preset]
 	for field, name := range header {

@@ -34,8 +34,8 @@ var (
 		`holder|(key|sk)$|system|channel`)
 )
 
-// sideOf returns the account column (payer, payee or counterparty) that a folded header name refers
-// to. It defaults to the statement's own account.
+// sideOf returns the account column (payer, payee or counterparty) that a header name refers to, or
+// columns.Account if it refers to none of them. The name must be normalized by tabular.Fold.
 func sideOf(name string) int {
 	switch {
 	case namesPayer(name):
@@ -51,8 +51,8 @@ func sideOf(name string) int {
 // alternative is an unmapped field that may hold the account id when a mapped column is empty.
 type alternative struct {
 	column, field int
-	// named is set if the field's name denotes an account of the same party as column. Otherwise, a
-	// row that fills both rules the field out.
+	// named is set if the field's name clearly denotes an account of the same party as the mapped
+	// column. If it is not set, the candidate is dropped as soon as a row has a value in both.
 	named bool
 	found Finding
 }
@@ -101,7 +101,8 @@ func sharesWord(a, b string) bool {
 }
 
 // isAccountNumber reports whether id could be an account number rather than a code, an amount, or a
-// placeholder such as -1 or 9999. A longer number is required unless a.named is set.
+// placeholder such as -1 or 9999. It requires five digits, or just four characters if a.named is
+// set.
 func (a *alternative) isAccountNumber(id string) bool {
 	if id[0] == '-' || strings.Trim(id, "9") == "" || !isIdentifier(id) {
 		return false
@@ -111,7 +112,8 @@ func (a *alternative) isAccountNumber(id string) bool {
 
 var isLongNumber = cell.Matcher(`^([^.,]*\d){5}[^.,]*$`)
 
-// add examines row and reports whether the field is still a candidate.
+// add records row as evidence if its account is missing from the mapped column but present in
+// a.field. It reports whether the field is still a candidate.
 func (a *alternative) add(d *Detector, row *Row) bool {
 	id := row.Cells[a.field]
 	lacking := (row.NoPayer && a.column != columns.Destination) || (row.NoPayee && a.column != columns.Source)

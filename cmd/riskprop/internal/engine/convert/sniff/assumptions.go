@@ -82,13 +82,14 @@ func isSet(text string) bool {
 	return set || tabular.ClassifyLabel(text) == tabular.Positive
 }
 
-// flagValues returns the spellings of value found in c, plus the common spellings, since the sample
-// may contain no row with that value.
+// flagValues returns the strings that represent the given Boolean value in column c. Common
+// spellings are always included, since the sample may contain no row with that value.
 func flagValues(c *profile, value bool) []string {
 	values := []string{"0", "f", "false", "n", "no"}
 	if value {
 		values = []string{"1", "t", "true", "y", "yes"}
-	} else if c.filled < len(c.cells) && len(c.values) == 1 && c.mostly(isSet) { // blank means false, as in "X" or ""
+	} else if c.filled < len(c.cells) && len(c.values) == 1 && c.mostly(isSet) {
+		// The column holds one true value, such as "X", so a blank cell means false.
 		values = append(values, "")
 	}
 	for _, text := range c.topValues(anyText) {
@@ -114,9 +115,9 @@ func (c *profile) hasOperations() bool {
 	return (name == changeName && seen == deletes) || (name != otherName && seen&(inserts|updates|spelled) != 0)
 }
 
-// reserveFlags reserves and returns the status flag and change feed columns, so that they are not
-// assigned a role. Otherwise _change_type could be mistaken for a kind, or an op of c or d for a
-// direction.
+// reserveFlags marks the status flag and change feed columns as taken, and returns them. Otherwise
+// _change_type could be mistaken for the transaction kind, or the operations c (create) and d
+// (delete) for credit and debit.
 func (d *draft) reserveFlags() (reserved []*profile) {
 	for _, c := range d.columns {
 		isStatus := cell.StatusFlags([]string{c.name}) != nil && c.mostly(isFlag)
@@ -128,8 +129,8 @@ func (d *draft) reserveFlags() (reserved []*profile) {
 	return reserved
 }
 
-// suggestSkips proposes a skip filter for each unused column that looks like a flag or status, or
-// that differs between rows with the same id.
+// suggestSkips adds a commented-out "skip" filter for unused columns that look like a flag or
+// status, or that have few distinct values and differ between rows with the same id.
 func (d *draft) suggestSkips(id *profile) {
 	isStatus := func(text string) bool { return cell.IsUnbooked(text) || cell.IsReversal(text) }
 	for _, c := range d.columns {

@@ -19,8 +19,8 @@ type markerName uint8
 
 const (
 	otherName     markerName = iota
-	actionName               // such as Operation, where D may be a debit or a deposit
-	changeName               // such as _change_type
+	actionName               // an ambiguous name such as Operation, where the value D may mean debit or deposit
+	changeName               // a name typical of change feeds, such as _change_type
 	sqlServerName            // SQL Server's __$operation, which holds numeric codes
 	deletedName              // a flag or a time, such as is_deleted or deleted_at
 )
@@ -51,14 +51,14 @@ func markerNameOf(name string) markerName {
 	return otherName
 }
 
-// operation is a bit set of change feed operations.
+// operation is a bit set that classifies the values in a possible change feed column.
 type operation uint8
 
 const (
 	inserts operation = 1 << iota
 	updates
 	deletes
-	spelled   // a deletion is written more explicitly than "D"
+	spelled   // a deletion is spelled unambiguously, such as "delete" rather than "D"
 	unrelated // a value that suggests a type of payment, such as C for a credit or W for a withdrawal
 	dated     // a deletion is marked by a timestamp, not a flag
 	undeleted // the flag or timestamp does not mark the row as deleted
@@ -97,7 +97,9 @@ func parseOperation(name markerName, text string) (op operation, valid bool) {
 	case "-d", "del", "delete", "deleted", "remove", "removed":
 		return deletes | spelled, true
 	}
-	return unrelated, name == changeName || (name == actionName && len(text) > 1) // accept TRUNCATE, but not W
+	// Change feeds have other operations, such as TRUNCATE. But if the field's name is ambiguous, a
+	// single letter such as W (withdrawal) indicates a payment type.
+	return unrelated, name == changeName || (name == actionName && len(text) > 1)
 }
 
 var (
@@ -105,8 +107,8 @@ var (
 	currentYear = time.Now().UTC().Add(24 * time.Hour).Format("2006") // a day ahead, to cover every time zone
 )
 
-// isDeletionTime reports whether text is a time from 2000 to the current year. A later one is the
-// end of a retention period, or a placeholder such as 2099-12-31.
+// isDeletionTime reports whether text is a time from 2000 to the current year. A later time is
+// probably the end of a retention period, or a placeholder such as 2099-12-31.
 func isDeletionTime(text string) bool {
 	year := yearInText.FindString(text)
 	if isUnix(text) {
@@ -126,8 +128,8 @@ type changeMarker struct {
 	found      Finding
 }
 
-// markersIn returns a candidate marker for each field that is unmapped, holds the transaction kind,
-// or is used only by filters. The first row rules out most candidates.
+// markersIn returns a changeMarker for each field that is unmapped, holds the transaction kind, or
+// is used only by filters. Detector.Add discards most of them on seeing the first row.
 func markersIn(header []string, fields []int) (list []*changeMarker) {
 	for field, name := range header {
 		column := slices.Index(fields[:columns.FirstCondition], field)
@@ -138,7 +140,7 @@ func markersIn(header []string, fields []int) (list []*changeMarker) {
 	return list
 }
 
-// add examines row and reports whether the field is still a candidate.
+// add records the operation in row, and reports whether the field may still be a change marker.
 func (m *changeMarker) add(d *Detector, row *Row) bool {
 	text := row.Cells[m.field]
 	if text == "" {
@@ -163,9 +165,10 @@ func (m *changeMarker) add(d *Detector, row *Row) bool {
 	return valid
 }
 
-// isConclusive reports whether the deletions show that the table is a change feed. Filtering out a
-// feed's deletions is not enough, since the rows that inserted those payments remain. A filter does
-// suffice if the deletion flag is set in the payment's only row.
+// isConclusive reports whether the deletions seen justify a warning that the table is a change
+// feed. Deletions that the mapping filters out still do, because the rows that inserted those
+// payments remain. The exception is a flag such as is_deleted, where filtering suffices if each
+// payment has one row.
 func (m *changeMarker) isConclusive(partlyFiltered bool) bool {
 	switch {
 	case m.name == deletedName:

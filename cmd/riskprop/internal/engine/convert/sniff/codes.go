@@ -26,7 +26,7 @@ var (
 // CodeField is a field that may hold an account's bank or branch code.
 type CodeField struct {
 	Field     int
-	Certain   bool // unmapped and clearly named as a branch code, so the mapping need not list its codes
+	Certain   bool // unmapped and clearly named as a branch code; used even if the mapping lists no codes
 	Ambiguous bool // the field may belong to a statement's counterparty instead of its account
 }
 
@@ -65,8 +65,9 @@ func nearestIsHolder(fields []int, field int) bool {
 	})
 }
 
-// twoCodes returns a finding for the first account number that appears under two similar bank codes
-// in the sample. A draft cannot tell whether both codes belong to one member.
+// twoCodes returns a finding for the first account number in the sample that appears with two
+// different bank or branch codes of the same format. This may be harmless: the draft cannot tell
+// whether both codes belong to one member bank.
 func (d *draft) twoCodes(fields []int) []Finding {
 	type number struct {
 		id, institution string

@@ -22,7 +22,7 @@ var describesAccount = cell.Matcher(
 func (s *sample) paymentColumns() (date, amount *profile, sure bool) {
 	var dateNamed, amountNamed bool
 	use := purposeOf(s.general[0])
-	isAmount := func(text string) bool { // other whole numbers may be codes
+	isAmount := func(text string) bool { // integers that do not end in 00 may be codes
 		return !isScore(text) && (strings.ContainsAny(text, ".,") || strings.HasSuffix(text, "00") || use == forCash)
 	}
 	for _, c := range s.columns {
@@ -59,9 +59,9 @@ func (s *sample) namedAsList() bool {
 }
 
 // classifySamples separates transactions tables from customer lists. If no table clearly holds
-// transactions, it picks the one with the most amount columns.
+// transactions, the one with the most amount columns is assumed to hold them.
 func classifySamples(samples []*sample) (payments, lists []*sample) {
-	const history = 400 // days; a customer list's account opening dates span longer
+	const history = 400 // days; dates that span longer are probably account opening dates
 	for _, s := range samples {
 		date, _, likely := s.paymentColumns()
 		listLike := slices.ContainsFunc(s.columns, func(c *profile) bool { return describesAccount(c.folded) })
@@ -136,7 +136,7 @@ func (l *List) Add(t *tables.Table) {
 // PaymentSigns is the evidence that a supposed customer list is a transactions table.
 type PaymentSigns struct {
 	Date, Amount string // names of the suspected payment date and amount columns
-	Clear        bool   // the column names or file name confirm the suspicion
+	Clear        bool   // the column names, alone or with the file name, clearly indicate payments
 	NamedAsCash  bool   // the file's name suggests cash
 	NamedAsList  bool   // the file's name suggests a customer list
 }

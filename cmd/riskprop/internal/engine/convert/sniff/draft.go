@@ -18,7 +18,7 @@ type draft struct {
 	text strings.Builder
 	own  *profile // account holder column, if a statement also names payer and payee
 
-	common     *draft // when drafting a source, receives the mapping's top-level lines
+	common     *draft // collects top-level keys while an entry of "sources" is drafted; otherwise nil
 	currencies *profile
 	oneSided   bool // rows have no counterparty
 }

@@ -60,8 +60,8 @@ func purposeOf(pattern string) purpose {
 	return unknownPurpose
 }
 
-// generalPatterns returns the generalPattern of each path. It ignores folders common to all paths,
-// since these cannot tell files apart.
+// generalPatterns returns a glob for each path, built by generalPattern. It ignores folders common
+// to all paths, since these cannot tell files apart.
 func generalPatterns(paths []string) (patterns []string) {
 	elements := func(path string) []string { return strings.Split(columns.LastElements(path, math.MaxInt), "/") }
 	shared := elements(paths[0])
@@ -77,9 +77,10 @@ func generalPatterns(paths []string) (patterns []string) {
 	return patterns
 }
 
-// generalPattern builds a glob, such as *cash* or *cards*/*, from one path element, omitting words
-// that change from month to month. It prefers the last element that describes the table's contents,
-// then the last that is not generic.
+// generalPattern builds a glob, such as *cash* or *cards*/*, from one element of a path, omitting
+// words that change from month to month. It prefers the last element that describes the table's
+// contents. Failing that, it prefers the last element that is more specific than a name like
+// "export".
 func generalPattern(elements ...string) string {
 	var specific, generic string
 	for i, element := range slices.Backward(elements) {
@@ -97,8 +98,8 @@ func generalPattern(elements ...string) string {
 	return cmp.Or(specific, generic)
 }
 
-// listPattern returns the generalPattern of a supposed customer list. A folder name is used only if
-// it suggests a list, since the folder may lie outside the export.
+// listPattern returns a glob for a file that is mapped as a customer list. A folder name is used
+// only if it suggests a customer list, since parent folders may be unrelated to the export.
 func listPattern(path string) string {
 	const depth = 4 // as in customers/year=2026/month=11/part-0
 	pattern := generalPattern(strings.Split(columns.LastElements(path, depth), "/")...)

@@ -18,7 +18,8 @@ var referenceRole = newRole(
 		`(id|no|nr|num(ber|mer)?)?$|(trans|txn?|trx)\w*(guid|key)$`, "",
 	`batch|bulk|statement|stmt|file|mandat|merchant|terminal|atm|customer|`+accountWords, nil, false)
 
-// referencesIn returns the fields that may link the legs of a transfer.
+// referencesIn returns the fields that may hold a reference shared by the debit and credit rows
+// (the legs) of a transfer.
 func referencesIn(header []string, fields []int) (references []int) {
 	for field, name := range header {
 		name = tabular.Fold(name)
@@ -29,7 +30,7 @@ func referencesIn(header []string, fields []int) (references []int) {
 	return references
 }
 
-// isSoleID reports whether field is mapped as the complete transaction id.
+// isSoleID reports whether field is mapped as the transaction id, with no second id column.
 func isSoleID(fields []int, field int) bool {
 	return field == fields[columns.ID] && fields[columns.IDPart] < 0
 }
@@ -38,7 +39,7 @@ func isSoleID(fields []int, field int) bool {
 // counterparty. Narrow fields keep the struct at 16 bytes.
 type legGroup struct {
 	key     uint64 // hash of the reference
-	balance uint16 // sum of the legs' hashed amounts and days, with debits negated
+	balance uint16 // sum of each leg's hash of amount and day, with debits negated; 0 if the legs cancel out
 	line    uint16 // low bits of the last leg's line number
 	account uint16 // hash of the last leg's account
 	debit   bool   // whether the last leg is a debit
@@ -58,20 +59,21 @@ const (
 // referenceEvidence is the evidence that one column links the legs of transfers.
 type referenceEvidence struct {
 	groups [groupStates]int // number of references by state; the singleLeg entry is unused
-	cash   bool             // the mapping lists the rows as cash
+	cash   bool             // the first pair found is classified as cash and is not linked by the transaction id
 	found  Finding
 }
 
-// legTable is a 4 MB cache of leg groups. The recent table finds pairs of legs that are close
-// together. The sampled table finds pairs at any distance for a subset of keys, which shrinks as
-// legs are added to limit CPU cache misses.
+// legTable is a 4 MB cache of leg groups, held in two hash tables. The small one, recent, matches
+// legs in nearby rows. The large one, sampled, matches legs at any distance, but only for a
+// fraction of the keys. To limit CPU cache misses, that fraction shrinks as more legs are added.
 type legTable struct {
 	recent, sampled []legGroup
 	added           uint64
 	columns         []referenceEvidence // in the order of Detector.references
 }
 
-// slots returns the slots for key. The second is nil if the key is not sampled.
+// slots returns the entries for key in t.recent and t.sampled. The second is nil if key is outside
+// the range currently sampled.
 func (t *legTable) slots(key uint64) (recent, sampled *legGroup) {
 	const recentLegs, sampledLegs = 1 << 10, 1 << 18
 	if t.recent == nil {
@@ -101,9 +103,9 @@ func (t *legTable) put(g legGroup) {
 }
 
 // finding returns the evidence for the first column in which more than a fifth of the repeated
-// references are transfers. Two kinds of pair can arise by chance and so require several
-// occurrences: cash pairs, whose amounts are round, and pairs later unbalanced by another leg, such
-// as a fee.
+// references look like transfers. Two kinds of match can arise by chance, and are ignored unless
+// the column has at least three matches: cash rows, whose amounts tend to be round, and pairs whose
+// reference recurs in a further row, such as a fee.
 func (t *legTable) finding() Finding {
 	const several = 3
 	for _, c := range t.columns {
@@ -155,7 +157,7 @@ func (d *Detector) addLeg(row *Row) {
 	}
 }
 
-// isDateOrMachine matches the references that unrelated rows commonly share.
+// isDateOrMachine matches references that are dates or ATM ids, which unrelated rows often share.
 var isDateOrMachine = cell.Matcher(`(?i)^atm|` +
 	`^(20\d\d[-/.]?(0[1-9]|1[0-2]|q\d)([-/.]?[0-3]\d)?|` +
 	`((\d\d?[-/.]){1,2}|(jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)-?)20\d\d)$`)

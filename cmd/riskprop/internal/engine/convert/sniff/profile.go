@@ -37,7 +37,7 @@ type profile struct {
 // sample holds the first rows of the files that share a layout.
 type sample struct {
 	paths     []string
-	general   []string // generalPattern of each path
+	general   []string // glob for each path, from generalPatterns
 	columns   []*profile
 	header    []string
 	delimiter rune
@@ -49,7 +49,7 @@ type sample struct {
 }
 
 // readSamples returns one sample per layout, so a table split across files yields a single sample.
-// Files whose rows name only one account are sampled separately if the file names suggest different
+// Files without a counterparty column are sampled separately if their names suggest different
 // contents, such as cash and cards.
 func readSamples(paths []string) ([]*sample, error) {
 	var samples []*sample
@@ -199,13 +199,15 @@ func mostFrequent(counts map[string]int, test func(string) bool) []string {
 	return list[:min(len(list), 20)]
 }
 
-// role describes how to recognize the column for a mapping key. Its patterns match folded header
-// names in English, German, Dutch and French.
+// role describes how to recognize the column for a mapping key. Its patterns match English, German,
+// Dutch and French header names, normalized by tabular.Fold.
 type role struct {
+	// A column's name must match the "name" pattern and must not match "not". Names that also match
+	// "best" are preferred.
 	name, best, not func(string) bool
-	whole           func(string) bool // matches names made up entirely of words from name, best and fillers
+	whole           func(string) bool // matches names that consist entirely of the role's keywords and filler words
 	values          func(string) bool // matches values typical of the role
-	strict          bool              // reject a column unless its values are mostly typical
+	strict          bool              // reject a non-empty column unless most of its values are typical of the role
 }
 
 func newRole(name, best, not string, values func(string) bool, strict bool) role {
@@ -213,7 +215,7 @@ func newRole(name, best, not string, values func(string) bool, strict bool) role
 	return role{cell.Matcher(name), cell.Matcher(best), cell.Matcher(not), whole, values, strict}
 }
 
-// fits reports whether a folded name suggests the role.
+// fits reports whether a column name, normalized by tabular.Fold, suggests the role.
 func (r role) fits(name string) bool { return r.name(name) && !r.not(name) }
 
 // count returns the number of names in header that suggest the role.
@@ -293,7 +295,8 @@ var (
 // NamesSeveralParties reports whether a header seems to have columns for more than one party.
 func NamesSeveralParties(header []string) bool { return partyRole.count(header) > 1 }
 
-// bankRole returns the role for the bank column of the party that the pattern side matches.
+// bankRole returns the role that recognizes the bank column of a payer, payee or counterparty. side
+// is the pattern for that party, such as payerWords.
 func bankRole(side string) role {
 	return newRole(fmt.Sprintf(`(%s).*(%s)|(bic|swift|blz|^bank|banque).*(%[1]s)`, side, bankWords), `bic`,
 		notAnID+"|"+accountWords, cell.IsBIC, false)

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Shape is a table structure that no mapping can describe. Its value is the anchor in docs/data.md
-// of the SQL recipe that reshapes it.
+// Shape is a table structure that no mapping can describe. Its value is the anchor of the section
+// in docs/data.md that shows how to restructure such a table with SQL.
 type Shape string
 
 // Detectable shapes.
@@ -109,8 +109,8 @@ func (all *Detectors) For(header []string, fields []int, isBlank func(string) bo
 	return d
 }
 
-// Fields returns the indexes of the fields that should be decoded because their names suggest a
-// shape.
+// Fields returns the indexes of the fields that the table reader should decode so that d can
+// examine them.
 func (d *Detector) Fields() []int {
 	fields := slices.Clone(d.references)
 	for _, a := range d.alternatives {

@@ -1,6 +1,6 @@
-// Package sniff guesses what a table holds from its file name, its header and its first rows.
+// Package sniff guesses what a table holds from its file name, its header and its rows.
 // [SuggestMapping] drafts a mapping from these guesses, for riskprop prepare --suggest. The
-// conversion uses them only to notice a table that its mapping seems to misread.
+// converter uses the same guesses to detect tables that a mapping seems to describe incorrectly.
 package sniff
 
 import (
@@ -17,8 +17,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. own
-// optionally names the bank that exported them.
+// SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. The
+// own argument is the name of the exporting bank, and may be empty.
 func SuggestMapping(paths []string, own string) (string, error) {
 	samples, err := readSamples(paths)
 	if err != nil {
@@ -56,8 +56,8 @@ func (d *draft) single(own string) {
 	d.transactions(own)
 }
 
-// format adds settings that the table reader cannot detect: an unusual delimiter or a missing
-// header.
+// format drafts the "delimiter" key if the delimiter is unusual, and the "header" key if the table
+// has no header row.
 func (d *draft) format() {
 	if d.delimiter == '~' || d.delimiter == '\x01' {
 		d.addf("delimiter: %q", string(d.delimiter))
@@ -150,8 +150,8 @@ func (d *draft) transactions(own string) {
 	}
 }
 
-// currency returns the currency column for amount. It accepts values such as "US Dollar" but not
-// dates, because the German "Valuta" means value date.
+// currency returns the column that holds the currency of amount. It accepts values such as "US
+// Dollar" but not dates, because a column named "Valuta" holds the value date in German exports.
 func (d *draft) currency(amount choice) choice {
 	byName := currencyRole
 	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }
@@ -251,9 +251,9 @@ var (
 	isWithdrawal  = cell.Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
 )
 
-// filters drafts the "skip" and "reversals" keys. If a flag such as is_reversed marks reversed
-// payments, they are skipped. Their reversals are then skipped too, or they would cancel other
-// payments.
+// filters drafts the "skip" and "reversals" keys. If a flag such as is_reversed marks the original
+// payments, both the originals and their reversals are skipped. A reversal left without its
+// original would cancel some other payment.
 func (d *draft) filters(kinds *profile) {
 	var skip, warnings []string
 	condition := func(c *profile, values []string) string {
@@ -269,7 +269,8 @@ func (d *draft) filters(kinds *profile) {
 	}
 	if c := d.status(); c != nil {
 		skip = append(skip, condition(c, c.topValues(cell.IsUnbooked)))
-		warnings = append(warnings, "list the statuses of unbooked payments; found "+ledger.QuoteAll(c.topValues(anyText)))
+		warnings = append(warnings,
+			"list the statuses of unbooked payments; found "+ledger.QuoteAll(c.topValues(anyText)))
 	}
 	marks := d.byName(reversalRole).profile
 	values := marks.topValues(isSet)

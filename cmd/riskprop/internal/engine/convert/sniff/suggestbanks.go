@@ -10,8 +10,9 @@ import (
 	"riskprop/schema"
 )
 
-// banks drafts the "banks" key from the bank codes in sides. A code that occurs in every row
-// probably belongs to the exporting bank, own.
+// banks drafts the "banks" key from the bank codes found in the account and bank columns, sides. If
+// the most frequent code averages at least one occurrence per row, it probably belongs to the
+// exporting bank, whose name is in own.
 func (d *draft) banks(sides []*profile, own string) {
 	if own == "" && d.folderNames() {
 		return

@@ -40,7 +40,8 @@ func (s *sample) hasTwoSides() bool {
 	return s.namesTwoSides() || ibans > 1 || (ibans+others != 1 && !known)
 }
 
-// namesOnlyHolder reports whether each row has one account, which is neither payer nor payee.
+// namesOnlyHolder reports whether the table's only account column is for the account holder, with
+// no column for a payer, payee or counterparty.
 func (s *sample) namesOnlyHolder() bool {
 	holder := s.byName(holderRole).profile
 	if holder == nil || namesSide(holder.folded) || partyRole.count(s.header) != 1 || s.hasTwoSides() {
@@ -52,8 +53,8 @@ func (s *sample) namesOnlyHolder() bool {
 
 func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
 
-// movements returns the column of a one-sided table that distinguishes deposits from withdrawals.
-// Columns with only ordinary debit and credit indicators are ignored.
+// movements returns the column that distinguishes deposits from withdrawals in a table without
+// counterparties. Columns with only ordinary debit and credit indicators are ignored.
 func (d *draft) movements() choice {
 	for _, c := range d.columns {
 		known := c.topValues(func(text string) bool { return (isDeposit(text) || paysOut(text)) && !isDirection(text) })
@@ -78,15 +79,17 @@ func (s *sample) purpose() purpose {
 // cashOrCards drafts the "cash" key for a table without counterparties.
 func (d *draft) cashOrCards(kinds *profile) {
 	use := d.purpose()
-	// A table of unknown purpose probably lists cash if it accompanies a table of transfers, and
-	// all kinds of payments otherwise.
+	// A table of unknown purpose probably lists all kinds of payments if it is the only
+	// transactions table. If there are others, it probably lists cash.
 	general := use == unknownPurpose && d.common == nil
 	in := kinds.topValues(func(text string) bool {
 		looksLikeDeposit := isDeposit(text) || strings.EqualFold(text, "D")
 		return looksLikeDeposit && !paysOut(text) && !namesIncome(text) && (use != forSpending || cell.IsCash(text))
 	})
 	if use == forCash && len(in) == 0 && len(kinds.topValues(paysOut)) > 0 {
-		in = kinds.topValues(func(text string) bool { return !paysOut(text) && !namesIncome(text) && !namesSpending(text) })
+		in = kinds.topValues(func(text string) bool {
+			return !paysOut(text) && !namesIncome(text) && !namesSpending(text)
+		})
 	}
 	if general && len(kinds.topValues(cell.IsCash)) > 0 {
 		in = kinds.topValues(func(text string) bool { return cell.IsCash(text) && !paysOut(text) })
@@ -126,9 +129,10 @@ func customersIn(kinds *profile, sides ...*profile) map[string]bool {
 	return customers
 }
 
-// keepsEdges reports whether kind can safely be treated as cash, which discards the counterparty
-// column, other. If any row would lose a counterparty, kind must clearly mean cash, and at least
-// 80% of its rows must lose nothing or just a till (an account with only cash rows).
+// keepsEdges reports whether rows of the given kind can safely be treated as cash. Doing so
+// discards their counterparty, which is in the column other. That is safe if no row has a
+// counterparty. Otherwise, kind must clearly mean cash, and at most 20% of its rows may lose a
+// counterparty that does not look like a till (an account with only cash rows).
 func keepsEdges(kinds *profile, kind string, own, other *profile, customers map[string]bool) bool {
 	if own.cells == nil || other.cells == nil {
 		return true

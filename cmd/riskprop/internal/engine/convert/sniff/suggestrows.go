@@ -16,8 +16,8 @@ var paymentIDRole = newRole(
 	`.id$|uetr|svcr|servicer`,
 	`endtoend|e2e|batch|bulk|orig|orgnl|parent|related|revers|(payment|transfer)ref`, nil, false)
 
-// paymentID drafts the transaction id column, given the account and amount columns. If the sample
-// rules out every candidate, the first is suggested in a YAML comment.
+// paymentID drafts the "id" key and returns the chosen column, or nil. If the sample rules out
+// every candidate, the best one is suggested in a YAML comment.
 func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 	var doubted []choice
 	c := d.byName(paymentIDRole)
@@ -99,7 +99,7 @@ func (d *draft) whyNotID(c *profile, sides, amounts []*profile) string {
 		return "most rows have none"
 	case len(c.topValues(cell.IsLostID)) > 0:
 		return "a spreadsheet has rounded the values"
-	case containsOne && len(c.values) == c.filled: // without repeats, nothing shows that ids are stable across files
+	case containsOne && len(c.values) == c.filled: // unique values that include 1 look like row numbers
 		return "these may be row numbers that restart in each file"
 	}
 	first := make(map[string]int)
@@ -115,8 +115,8 @@ func (d *draft) whyNotID(c *profile, sides, amounts []*profile) string {
 	return ""
 }
 
-// rowsDiffer reports whether rows a and b have different values in columns, ignoring order and
-// sign.
+// rowsDiffer reports whether rows a and b hold different sets of values in columns. It ignores
+// signs, and which column holds which value.
 func rowsDiffer(columns []*profile, a, b int) bool {
 	values := func(row int) (texts []string) {
 		for _, c := range columns {
