@@ -7,8 +7,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Given returns the flag if the user typed it. It returns nil if the flag is absent, or has its
-// value from a default or the environment.
+// Given returns the named flag if it appears on the command line. It returns nil if the flag is
+// unset, or takes its value from a default or the environment.
 func Given(c *kong.Context, name string) *kong.Flag {
 	for _, p := range c.Path {
 		if p.Flag != nil && p.Flag.Name == name && !p.Resolved {

@@ -13,9 +13,9 @@ import (
 	"riskprop/party/config"
 )
 
-// ServerAddresses returns the addresses given with --server, falling back to the addresses in env
-// with credentials removed. As in other NATS clients, env.TLS or any tls:// address enables TLS for
-// all of them.
+// ServerAddresses validates and returns the --server addresses. If there are none, it uses the
+// addresses in env with their credentials removed, or else a local server. As in other NATS
+// clients, env.TLS or a single tls:// address enables TLS for every nats:// address.
 func ServerAddresses(given []string, env config.Environment, allowNonTLS bool) ([]string, error) {
 	source, list := "--server", strings.Join(given, ",")
 	if given == nil {

@@ -30,8 +30,8 @@ func (s Session) Resolve() (id string, file *config.Session, err error) {
 	return file.ID, file, nil
 }
 
-// Terms returns the terms of the month if s has the form INVITATION@MONTH and that month has
-// members. Otherwise it returns nil, and leaves it to Resolve to report any error.
+// Terms returns the invitation's terms for MONTH if s has the form INVITATION@MONTH and the
+// invitation covers that month. Otherwise it returns nil. Errors are left for Resolve to report.
 func (s Session) Terms() *config.Terms {
 	at := strings.LastIndex(string(s), "@")
 	if at < 0 {

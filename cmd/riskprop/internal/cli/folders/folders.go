@@ -140,8 +140,8 @@ func Name(dir string) (string, error) {
 	return filepath.Base(path), nil
 }
 
-// Named returns the sorted names of bank and of the other banks in its transactions, excluding the
-// placeholder [config.OutsideBank].
+// Named returns the sorted names of all banks that appear in the transactions in files, together
+// with bank itself. It omits the placeholder [config.OutsideBank].
 func Named(bank string, files ledger.Files) ([]string, error) {
 	banks, err := files.Banks(bank)
 	return slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank }), err
@@ -198,7 +198,7 @@ func (in *Input) Edges() (count int) {
 	return count
 }
 
-// Warn shows the warnings of every bank.
+// Warn prints the warnings about each bank's ledger.
 func (in *Input) Warn(u *ui.UI) {
 	for _, l := range in.Ledgers {
 		for _, w := range append(l.SessionWarnings(""), l.Warnings...) {
@@ -207,8 +207,8 @@ func (in *Input) Warn(u *ui.UI) {
 	}
 }
 
-// Matches summarizes, by bank name, how well each ledger agrees with its peers' ledgers. matched[i]
-// belongs to ledgers[i].
+// Matches summarizes how well each ledger agrees with the other banks' ledgers, keyed by bank name.
+// matched[i] is the result of that comparison for ledgers[i].
 func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]analysis.Match {
 	byBank := make(map[string][]analysis.Match)
 	for i, l := range ledgers {
@@ -217,12 +217,12 @@ func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]a
 	return byBank
 }
 
-// LargestError returns the largest absolute difference in final score or g between results and a
-// plaintext computation over all periods. results must be sorted by bank, and their scores by
-// account.
+// LargestError compares results with a plaintext computation over all periods, and returns the
+// largest absolute difference in a final score or neighbourhood risk (G). results must be sorted by
+// bank, and each bank's scores by account.
 //
-// Because alert_share breaks near ties at random, the two computations may release scores for
-// different accounts. Those scores are compared by rank instead of by account.
+// With alert_share, nearly equal scores are ordered at random, so the two computations may release
+// the scores of different accounts. Those scores are compared by rank instead of by account.
 func (in *Input) LargestError(o plain.Options, results []plain.Result) float64 {
 	o.Periods = in.Periods()
 	largest := 0.0

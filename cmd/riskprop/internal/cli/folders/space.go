@@ -12,8 +12,9 @@ import (
 	"riskprop/party/human"
 )
 
-// CheckLogSpace returns an error if a NATS server with its store in dir could not hold size bytes.
-// setting names the variable or flag that chooses dir. If the free space is unknown, it returns nil.
+// CheckLogSpace returns an error if dir has too little free space for a NATS server to store size
+// bytes. It returns nil if the free space is unknown. The setting argument names the environment
+// variable or flag that selects dir, for the error message.
 func CheckLogSpace(dir, setting string, size int64) error {
 	need := size + size/3 // the server uses at most 75 % of the free space
 	free, err := disk.Free(dir)
@@ -24,10 +25,11 @@ func CheckLogSpace(dir, setting string, size int64) error {
 		"free some space, or choose a larger disk with %s", human.Size(need), dir, human.Size(free), setting)
 }
 
-// WarnOfLogSpace warns if the temporary directory may be too small for an embedded server's log.
-// The run may still succeed, since size is an upper estimate and the server reserves no space.
-// After a warning, explain replaces errors typical of a full disk with the warning's text. It
-// returns other errors unchanged.
+// WarnOfLogSpace warns if the temporary directory may be too small for an embedded NATS server's
+// log. The run may still succeed, since size is an upper estimate and the server reserves no space.
+//
+// If a warning was printed, the returned function replaces errors typical of a full disk with that
+// warning. It returns other errors unchanged.
 func WarnOfLogSpace(u *ui.UI, size int64) (explain func(error) error) {
 	shortage := CheckLogSpace(os.TempDir(), "TMPDIR", size)
 	if shortage != nil {

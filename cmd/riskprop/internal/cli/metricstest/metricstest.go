@@ -12,8 +12,8 @@ import (
 )
 
 // Compare checks that every metric used by the alerts and dashboard for audience ("bank" or
-// "operator") is in registry or others. The working directory must be the calling test's package
-// folder.
+// "operator") is either in registry or listed in the others argument. The working directory must be
+// the calling test's package folder.
 func Compare(t *testing.T, audience string, registry *prometheus.Registry, others ...string) {
 	t.Helper()
 	exist := others

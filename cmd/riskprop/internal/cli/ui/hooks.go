@@ -8,7 +8,8 @@ import (
 	"riskprop/party/client"
 )
 
-// Hooks returns the hooks through which the library reports to this UI and asks for passphrases.
+// Hooks returns the callbacks that the client package uses to report events through u and to prompt
+// for passphrases.
 func (u *UI) Hooks(logger zerolog.Logger) client.Hooks {
 	return client.Hooks{
 		Progress: u.showEvent,

@@ -19,8 +19,9 @@ var errNoTerminal = errors.New("cannot prompt for the passphrase without a termi
 	"put it on the first line of a file with mode 0600 and use --passphrase-file, or set passphrase_file or " +
 	"passphrase_command in the party's configuration")
 
-// KnownPassphrase returns a function that reads an existing passphrase from the configured source,
-// or prompts for it using name. The caller must wipe the passphrase.
+// KnownPassphrase returns a function that reads an existing passphrase from the configured file or
+// command. If neither is set, the function prompts at the terminal, with name identifying the
+// encrypted file. The caller must wipe the passphrase.
 func (u *UI) KnownPassphrase(ctx context.Context, from config.Passphrase, name string) func() ([]byte, error) {
 	return func() ([]byte, error) {
 		if !from.Asked() {

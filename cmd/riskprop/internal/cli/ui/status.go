@@ -17,8 +17,8 @@ func columns(w io.Writer) int {
 	return 0
 }
 
-// elide shortens line to fit in columns by replacing its middle with an ellipsis. A progress line
-// must not wrap, since only one row is erased.
+// elide shortens line to fit the given number of columns by replacing its middle with an ellipsis.
+// A progress line must not wrap, because [UI.clear] erases only one terminal row.
 func elide(line string, columns int) string {
 	runes := []rune(line)
 	if columns < 2 || displayWidth(runes) < columns {

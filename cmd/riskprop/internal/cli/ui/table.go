@@ -16,8 +16,8 @@ import (
 // Table prints t to the main output, surrounded by blank lines.
 func (u *UI) Table(t *human.Table) { u.Say("\n%s", t) }
 
-// Figure formats x as a table cell of about three digits. It returns [human.Unknown] for zero, NaN
-// and infinities.
+// Figure formats x for a table cell, with two decimals below 10, one below 100, and none otherwise.
+// It returns [human.Unknown] for zero, NaN and infinities.
 func Figure(x float64) string {
 	switch {
 	case x == 0 || math.IsNaN(x) || math.IsInf(x, 0):
@@ -30,8 +30,8 @@ func Figure(x float64) string {
 	return fmt.Sprintf("%.0f", x)
 }
 
-// Matching prints a table of how well each bank's ledger matches its peers', or one line if all
-// agree. If warn is set, it also warns of poor matches.
+// Matching prints a table of how well each bank's ledger matches the other banks' ledgers, or a
+// single line if they all agree. If warn is set, it also warns of poor matches.
 func (u *UI) Matching(byBank map[string][]analysis.Match, warn bool) {
 	t, agree := &human.Table{Left: []int{0, 1}}, true
 	t.Add("bank", "peer", "edges", "different amounts", "in margin", "unmatched edges", "unmatched money")
@@ -62,7 +62,7 @@ func (u *UI) Labels(labels ledger.Labels) {
 	u.WarnEach(labels.Warnings)
 }
 
-// Cases prints a one-line summary of each of the first limit cases in list.
+// Cases prints a one-line summary of each case in list, stopping after limit cases.
 func (u *UI) Cases(list []analysis.Case, limit int) {
 	for _, c := range list[:min(limit, len(list))] {
 		line := fmt.Sprintf("case %s: %s %s", c.Reference, c.Alerts[0].ID, c.Fact)

@@ -10,7 +10,7 @@
 //   - Callers quote untrusted text, such as account ids, if it contains unprintable characters.
 //   - With --json-logs, messages become JSON lines on standard error. The --json object is
 //     unaffected.
-//   - With --quiet, only warnings, errors, JSON and a command's result are printed; see [UI.Quiet].
+//   - With --quiet, progress and informational messages are suppressed; see [UI.Quiet].
 //   - A failed write to standard output cancels the command, since its result would be lost.
 package ui
 
@@ -48,7 +48,7 @@ type UI struct {
 	stdoutFailed  bool // whether a write to stdout has failed
 }
 
-// New returns a UI that calls fail if standard output fails.
+// New returns a UI that calls fail if a write to stdout returns an error.
 func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
 	u := &UI{stdout: stdout, stderr: stderr, fail: fail, out: stdout}
 	if file, ok := stdout.(*os.File); ok {
@@ -91,9 +91,9 @@ func (u *UI) OnlyJSON() {
 	u.json.Store(true)
 }
 
-// Quiet suppresses progress and the library's informational events. It also suppresses Say, Text
-// and Note, unless outputIsAnswer indicates that they print the command's result. Call it before
-// the command runs.
+// Quiet suppresses progress and the client package's informational events. It also suppresses Say,
+// Text and Note, unless outputIsAnswer is set because the command prints its result with them. Call
+// it before the command runs.
 func (u *UI) Quiet(outputIsAnswer bool) {
 	u.quiet, u.muted = true, !outputIsAnswer
 	if u.json.Load() { // the JSON object already carries the result
@@ -114,7 +114,7 @@ func (u *UI) Say(format string, args ...any) {
 	}
 }
 
-// Answer is like [UI.Say], but --quiet alone does not suppress it.
+// Answer is like [UI.Say], but prints even with --quiet, unless --json is also given.
 func (u *UI) Answer(format string, args ...any) {
 	u.say(zerolog.InfoLevel, "", format, args...)
 }
@@ -200,8 +200,8 @@ func (u *UI) print(w io.Writer, text string) {
 	u.write(w, text)
 }
 
-// Show replaces the terminal's progress line. It does nothing without a terminal, or with --quiet,
-// --json or --json-logs.
+// Show replaces the terminal's progress line with the formatted text. It does nothing without a
+// terminal, or with --quiet, --json or --json-logs.
 func (u *UI) Show(format string, args ...any) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -8,13 +8,14 @@ import (
 // minColumn is the minimum width needed to wrap text within a table's last column.
 const minColumn = 24
 
-// rowIndent precedes the cells that do not fit on a row's first line.
+// rowIndent is the indentation of the continuation lines when a table row is split between cells.
 const rowIndent = "           "
 
 var cellGap = regexp.MustCompile(`  +`)
 
-// word matches a word and its leading spaces. A quoted value is treated as one word. So is a
-// riskprop command with flags, which would lose flags if pasted as two lines.
+// word matches a word and its leading spaces. A quoted value counts as one word. So does a riskprop
+// command with flags, since a line break would cut off flags when the command is pasted into a
+// shell.
 var word = regexp.MustCompile(
 	`( *)(riskprop(?: [^-\s]\S*\w){1,3}(?: -\S+(?: '[^']*'\S*| [^-\s]\S*)?)+|"[^"]*"\S*|[^ ]+(?: %\S*)?)`)
 

@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// Connection holds the flags that let init write a complete configuration. Without them, init
-// writes a draft for join to complete.
+// Connection holds the init command's flags for connecting to the NATS servers. With them, init
+// writes a complete configuration. Without them, it writes a draft that the join command completes.
 type Connection struct {
 	Server        []string `placeholder:"URL" help:"For a run without an invitation: the address of each NATS server."`
 	SharedAccount bool     `help:"With --server: all parties use one NATS account, in which each can block or delete the log."`
@@ -70,5 +70,6 @@ func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) 
 	if _, err := config.ParseParty("the new configuration", text.Bytes()); err != nil {
 		return nil, err
 	}
-	return append(files, disk.File{Path: configFile, Data: text.Bytes(), Mode: disk.Public}), checkAbsent(dir, configFile)
+	files = append(files, disk.File{Path: configFile, Data: text.Bytes(), Mode: disk.Public})
+	return files, checkAbsent(dir, configFile)
 }

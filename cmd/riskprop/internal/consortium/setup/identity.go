@@ -99,8 +99,8 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(report)
 }
 
-// identity creates or renews an identity. It also returns the passphrase for encrypting file, or
-// nil for no encryption. The caller must wipe both.
+// identity creates or renews an identity. It also returns the passphrase with which to encrypt the
+// identity file, or nil for no encryption. The caller must wipe both results.
 func (c *IdentityOptions) identity(
 	ctx context.Context, u *ui.UI, file string,
 ) (id *config.Identity, phrase []byte, err error) {
@@ -114,7 +114,8 @@ func (c *IdentityOptions) identity(
 	return id, phrase, err
 }
 
-// newPassphrase returns the passphrase for a new file, or nil if it is not to be encrypted.
+// newPassphrase returns the passphrase for a new identity file, or nil if encryption was not
+// requested.
 func (c *IdentityOptions) newPassphrase(ctx context.Context, u *ui.UI, file string) ([]byte, error) {
 	if !c.Passphrase && c.PassphraseFile == "" {
 		return nil, nil
@@ -123,7 +124,8 @@ func (c *IdentityOptions) newPassphrase(ctx context.Context, u *ui.UI, file stri
 }
 
 // renew loads the identity named by --renew and gives it new server credentials. It also returns
-// the existing passphrase or, for an unencrypted identity, a new one if requested.
+// the identity's passphrase. For an unencrypted identity, it returns a new passphrase if the flags
+// request one, and nil otherwise.
 func (c *IdentityOptions) renew(
 	ctx context.Context, u *ui.UI, file string,
 ) (id *config.Identity, phrase []byte, err error) {

@@ -63,7 +63,9 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	j := joiner{UI: u, file: o.Config, party: p, invitation: v}
-	for _, earlier := range a.Earlier { // trusted, since the operator supplied these files
+	// The operator supplied these files, so its entries in them are trusted as its former
+	// identities.
+	for _, earlier := range a.Earlier {
 		if former, found := earlier.Find(p.Name); found {
 			j.former = append(j.former, former)
 		}
@@ -101,8 +103,8 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 			return err
 		}
 	}
-	// Accept last, so that retrying after a failure produces the same amendment rather than a
-	// second one.
+	// Accept the invitation last. If an earlier step fails, a retry then starts from the old
+	// invitation and does not apply the amendment twice.
 	if err := j.accept(); err != nil {
 		return err
 	}
@@ -147,7 +149,8 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) 
 	}
 }
 
-// amend applies an amendment and the public files to the accepted invitation, which may be nil.
+// amend returns the accepted invitation updated with the amendment and with the public files in
+// o.Files. If accepted is nil, it creates a new invitation.
 func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v *config.Invitation, err error) {
 	v = cmp.Or(accepted, new(config.Invitation))
 	switch {

@@ -161,8 +161,8 @@ func (j *joiner) review(ctx context.Context) error {
 // file that the operator sends, so that saving an unverified attachment does not overwrite it.
 const acceptedFile = "accepted-invitation.txt"
 
-// accept stores the invitation. For a party's first invitation, it also updates the configuration
-// to refer to it.
+// accept stores the invitation. If this is the party's first invitation, accept also rewrites the
+// configuration file to refer to the stored copy.
 func (j *joiner) accept() error {
 	if j.party.Invitation != nil {
 		return replaceFile(j.party.Consortium, j.invitation.Marshal())
@@ -189,13 +189,15 @@ func (j *joiner) accept() error {
 //go:embed joined.yaml.tmpl
 var joinedTemplate string
 
-// supersededEntries matches the configuration entries that an invitation replaces, including
-// continuation lines. It also matches the draft's comment about lines marked EDIT.
-var supersededEntries = regexp.MustCompile(`(?m)^(?:consortium|servers|shared_account|allow_non_tls|ca|log|session|data) *:` +
-	`.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*|^#.* marked EDIT\b.*\n`)
+// supersededEntries matches the configuration entries that an invitation replaces, including their
+// continuation lines. It also matches the comment from config.yaml.tmpl that tells the user to
+// change the lines marked EDIT.
+var supersededEntries = regexp.MustCompile(
+	`(?m)^(?:consortium|servers|shared_account|allow_non_tls|ca|log|session|data) *:` +
+		`.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*|^#.* marked EDIT\b.*\n`)
 
-// rewriteConfig updates the configuration text old to use the invitation. It returns the new text
-// and the removed lines.
+// rewriteConfig updates the text of a configuration file to use the invitation. It returns the new
+// text and the removed lines.
 func (j *joiner) rewriteConfig(old []byte) (text, removed []byte) {
 	keepsData := strings.Contains(j.party.Data, "MONTH")
 	text = supersededEntries.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
@@ -206,7 +208,7 @@ func (j *joiner) rewriteConfig(old []byte) (text, removed []byte) {
 		return nil
 	})
 	added := bytes.NewBuffer(text)
-	// The error is ignored because writes to a bytes.Buffer cannot fail.
+	// The error is ignored because the template is fixed and writes to a bytes.Buffer cannot fail.
 	_ = template.Must(template.New("").Parse(joinedTemplate)).Execute(added, struct {
 		*config.Party
 		Accepted                 string
@@ -236,12 +238,12 @@ func (j *joiner) createMonthlyFiles(ctx context.Context) error {
 			filepath.Join(m.Exports, dates.LastMonth(time.Now())), m.Mapping)
 		return nil
 	}
-	const history = 13 // number of months that the monthly command reads
+	const history = 13 // the monthly command reads one month plus up to 12 earlier ones
 	var months []string
 	for _, entry := range slices.Backward(entries[max(0, len(entries)-history):]) {
 		dir := filepath.Join(m.Exports, entry.Name())
-		// Always include the newest month. If it is unreadable, the child process reports the
-		// error.
+		// Skip months without export files, but always include the newest month so that
+		// draftMapping reports any problem with it.
 		if files, _ := export.List(dir); files != nil || months == nil {
 			months = append(months, dir)
 		}
@@ -281,9 +283,10 @@ func (j *joiner) draftMapping(ctx context.Context, exports ...string) ([]byte, e
 	return child.Output()
 }
 
-// redundantMappingLines matches the settings of a draft mapping that come from the invitation or
-// the month being run: banks, time zone, start and end.
-var redundantMappingLines = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
+// redundantMappingLines matches the banks, time zone, start and end in a draft mapping. These
+// settings are unnecessary because the invitation and the month being run determine them.
+var redundantMappingLines = regexp.MustCompile(
+	`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
 
 // periodAllLine matches "period: all" in a mapping drafted from several months. It is replaced
 // because the monthly command reads one month at a time.

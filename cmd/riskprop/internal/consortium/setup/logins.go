@@ -33,7 +33,8 @@ func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, erro
 	return users, err
 }
 
-// warnOfLeavers warns how long each departing bank still needs its login. v may be nil.
+// warnOfLeavers prints a warning for each bank that is leaving the consortium, saying how long it
+// still needs its NATS login. v may be nil.
 func warnOfLeavers(u *ui.UI, v *config.Invitation) {
 	for _, leaver := range v.Leavers(time.Now()) {
 		u.Warn("%s is leaving, but is a member of a month that is open until %s, so --accounts keeps any login that "+

@@ -132,8 +132,8 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": paths, "servers": addresses})
 }
 
-// sayNext prints the remaining connection settings for the parties, and advice on certificate
-// renewal.
+// sayNext prints the parties' optional connection settings (CA, WebSocket and monitoring addresses)
+// and advice on certificate renewal.
 func (c *ServerOptions) sayNext(u *ui.UI) {
 	switch {
 	case c.DevCA:
@@ -223,7 +223,8 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": []string{path}})
 }
 
-// Files returns the files to be written, and the addresses of the servers.
+// Files returns the servers' configuration files and any generated certificates and keys, without
+// writing them. It also returns the servers' addresses.
 func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, addresses []string, err error) {
 	servers, err := c.config(consortium)
 	if err != nil {
@@ -355,8 +356,9 @@ func (c *ServerOptions) websockets() (addresses []string) {
 // assigned to host.
 func (c *ServerOptions) server(i int, host string, portOffset int, home string) serverconf.Server {
 	s := serverconf.Server{
-		Host: host, Listen: c.Listen, Port: c.Port + portOffset, StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)),
-		Cert: c.serverPath(c.TLSCert), Key: c.serverPath(c.TLSKey), MaxStore: int64(c.MaxStore),
+		Host: host, Listen: c.Listen, Port: c.Port + portOffset,
+		StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)), Cert: c.serverPath(c.TLSCert),
+		Key: c.serverPath(c.TLSKey), MaxStore: int64(c.MaxStore),
 	}
 	if c.Servers > 1 {
 		s.RoutePort, s.RouteCert = c.RoutePort+portOffset, filepath.Join(home, routeFile(i))

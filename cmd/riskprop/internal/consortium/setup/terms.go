@@ -50,8 +50,8 @@ func mainTerms(v *config.Invitation) (terms []mainTerm) {
 	return terms
 }
 
-// releaseTerms describes the fraction of scores released, with one entry per range of months in
-// which it is constant.
+// releaseTerms describes the fraction of each bank's accounts that can get joint scores. It returns
+// one entry for each range of months with the same description.
 func releaseTerms(v *config.Invitation) (terms []mainTerm) {
 	starts := []string{v.Thresholds()[0].From} // first month of each edition; "" means no lower bound
 	for _, section := range txtar.Parse(v.Marshal()).Files {
@@ -97,7 +97,8 @@ func describeRelease(v *config.Invitation, month string) string {
 	return fmt.Sprintf(format, 100*float64(share)/schema.ShareUnit)
 }
 
-// restates reports whether accepted has the same text as t and covers all of t's months.
+// restates reports whether t merely repeats the accepted term: the text is the same, and all of t's
+// months lie within that term's months.
 func (t mainTerm) restates(accepted mainTerm) bool {
 	endsWithin := accepted.Until == "" || (t.Until != "" && t.Until <= accepted.Until)
 	return t.text == accepted.text && accepted.From <= t.From && endsWithin
@@ -108,8 +109,8 @@ func (t mainTerm) overlaps(other mainTerm) bool {
 	return (t.Until == "" || other.From <= t.Until) && (other.Until == "" || t.From <= other.Until)
 }
 
-// sayTerms prints the main terms of offered that differ from accepted, or all of them with
-// --verbose.
+// sayTerms prints the main terms of the offered invitation that differ from the accepted
+// invitation. It prints all of them with --verbose, or if accepted is nil.
 func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	var known []mainTerm
 	if accepted != nil && !u.Verbose() {
@@ -118,7 +119,8 @@ func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	isKnown := func(t mainTerm) bool { return slices.ContainsFunc(known, t.restates) }
 	newShares := slices.DeleteFunc(releaseTerms(offered), isKnown)
 	terms := slices.DeleteFunc(mainTerms(offered), func(t mainTerm) bool {
-		// Repeat the warning about missing ceilings when the released fraction changes.
+		// Repeat the warning about missing ceilings for months in which the fraction of released
+		// scores changes.
 		qualifiesNewShare := t.text == withoutCeilings+"." && slices.ContainsFunc(newShares, t.overlaps)
 		return isKnown(t) && !qualifiesNewShare
 	})
@@ -133,8 +135,8 @@ func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	}
 }
 
-// warnOfTemplate warns of missing or risky settings in the session template for the first month of
-// the amendment.
+// warnOfTemplate warns of missing or risky settings in the session template for the month given by
+// --from or --repeat, or by default for the current month.
 func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	t, err := v.Terms(cmp.Or(o.From, o.Repeat, dates.Month(time.Now())))
 	if err != nil { // the month is out of range
@@ -193,8 +195,8 @@ func (o InviteOptions) warnOfRepeat(u *ui.UI, before *config.Invitation) {
 	}
 }
 
-// sayIfExpired tells the operator if a new template's deadline has already passed for the --from
-// month, or by default for last month.
+// sayIfExpired tells the operator if the template given with --session sets a deadline that has
+// already passed. It checks the --from month, or by default the previous month.
 func (o InviteOptions) sayIfExpired(u *ui.UI, v *config.Invitation) {
 	t, err := v.Terms(cmp.Or(o.From, dates.LastMonth(time.Now())))
 	if err != nil || t.Consortium == nil || o.Session == "" || o.Repeat != "" {
@@ -206,8 +208,9 @@ func (o InviteOptions) sayIfExpired(u *ui.UI, v *config.Invitation) {
 	}
 }
 
-// checkLog returns an error if the amendment would run a month on a retired log. It warns if a new
-// log also applies to months that are still open.
+// checkLog returns an error if --log or --repeat would run a month on a retired log, which has been
+// or is about to be deleted. It warns if a change of log also affects earlier months that may be
+// unfinished.
 func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation) error {
 	t, err := v.Terms(cmp.Or(o.From, o.Repeat, dates.Month(time.Now())))
 	if o.Log+o.Repeat == "" || p.Invitation == nil || err != nil || t.Consortium == nil {

@@ -10,9 +10,9 @@ import (
 	"riskprop/schema"
 )
 
-// withForgotten returns v with new advice for awaited banks that no longer run the month. The local
-// party knows which months it has forgotten or finished; for other banks, it can see only whether
-// they have consented to deleting the log.
+// withForgotten returns v with updated advice if the month is waiting for a bank that may never run
+// it. The local party knows whether it has already finished the month or deleted it with riskprop
+// forget. For other banks, the only sign is that they have consented to deleting the log.
 func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (month.View, error) {
 	if v.Phase != month.PhaseWaiting {
 		return v, nil
@@ -21,7 +21,7 @@ func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (mon
 		return r.withLostSession(v), nil
 	}
 	released, err := r.released(ctx, log, v.Month)
-	forgotten, _ := r.party.Forgotten() // monthly and doctor report the error
+	forgotten, _ := r.party.Forgotten() // the monthly and doctor commands report this error
 	remedy := "the operator must run riskprop invite --repeat " + v.Month + " without it"
 	v.Banks = slices.Clone(v.Banks)
 	for i, bank := range v.Banks {

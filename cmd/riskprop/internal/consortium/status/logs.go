@@ -47,21 +47,23 @@ func (r *run) logOf(month string) config.Log {
 	return log
 }
 
-// useSession switches to the log that contains session id. If no member has started the session, it
-// uses the log for the session's month. file may be nil.
+// useSession switches to the log that contains the session with the given id. If no member has
+// started the session, it uses the log for the session's month. file is the parsed session file, or
+// nil.
 func (r *run) useSession(ctx context.Context, id string, file *config.Session) error {
 	if !r.hasMultipleLogs() {
 		return nil
 	}
 	month := r.party.Invitation.MonthOf(id)
 	if file != nil {
-		manifest, _ := file.PropagateManifest(r.known, [32]byte{}) // a key generation has no month
+		// The error is ignored: a key generation session has no propagation manifest, and no month.
+		manifest, _ := file.PropagateManifest(r.known, [32]byte{})
 		month = config.Month(manifest)
 	}
 	expected := r.logOf(month)
 	p, now := r.party.OnLog(expected.Name), r.screen.Now()
 	logs := slices.DeleteFunc(p.Logs(now), func(log config.Log) bool { return !logspec.MayRead(p, log, now) })
-	// The log of a future month may not be listed yet.
+	// Always search the expected log, which p.Logs may omit if it belongs to a future month.
 	if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == p.Log }) {
 		logs = append(logs, expected)
 	}
@@ -78,7 +80,8 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 	return nil
 }
 
-// checkLogs returns an error if a log in the overview does not exist or is missing heads.
+// checkLogs returns an error if a log that the overview needs does not exist, or if a member's
+// latest head has not reached a log's common stream (see [client.Client.CheckLag]).
 func (r *run) checkLogs(ctx context.Context, boards *monitor.Boards, all monitor.Overview) error {
 	if !r.hasMultipleLogs() {
 		return r.checkLag(ctx, client.AnySession)

@@ -19,11 +19,11 @@ import (
 	"riskprop/party/session"
 )
 
-// pollInterval is how often --watch rereads the state of the months.
+// pollInterval is how often --watch refreshes the status of the monthly runs.
 const pollInterval = 3 * time.Second
 
-// showMonths shows last month and all open months. With --watch, it keeps updating until ctx is
-// done.
+// showMonths shows the status of the previous month and of any month whose run is still pending.
+// With --watch, it keeps updating until ctx is done.
 func (r *run) showMonths(ctx context.Context) error {
 	boards := monitor.NewBoards(r.live.Load(), r.client.Config.Log)
 	defer boards.Close()
@@ -62,7 +62,7 @@ func (r *run) readBoards(ctx context.Context, boards *monitor.Boards) (monitor.O
 	if err != nil {
 		return monitor.Overview{}, err
 	}
-	r.useLog(boards.Log(r.party.Log)) // report outages of the current log
+	r.useLog(boards.Log(r.party.Log)) // so that r.outage refers to the current log
 	return boards.Read(ctx, r.party, invitation, r.screen.Now())
 }
 
@@ -88,8 +88,9 @@ func (r *run) showBoards(ctx context.Context, boards *monitor.Boards) error {
 	return cmp.Or(err, r.writeMetrics(all.Months))
 }
 
-// writeMetrics writes metrics for months to the auditor's metrics folder. It skips other roles,
-// whose services already export these series, because node_exporter rejects duplicates.
+// writeMetrics writes the months' metrics to the configured metrics folder if the party is the
+// auditor. The other roles' services already export these series, and node_exporter rejects
+// duplicates.
 func (r *run) writeMetrics(months []monitor.Month) error {
 	p := r.client.Config
 	if p.MetricsFolder == "" || r.client.Identity.Role != config.Auditor {
@@ -152,8 +153,9 @@ func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 	}
 }
 
-// terms reads the latest terms for the named month. If --session is set, it instead returns the
-// terms selected by INVITATION@MONTH, or nil for any other form of that flag.
+// terms reloads the invitation and returns its terms for the named month. If --session is set, it
+// instead returns the terms selected by a value of the form INVITATION@MONTH, or nil for any other
+// value.
 func (r *run) terms(name string) (*config.Terms, error) {
 	if r.Session != "" {
 		return r.Session.Terms(), nil
@@ -169,8 +171,10 @@ func (r *run) terms(name string) (*config.Terms, error) {
 	return &terms, err
 }
 
-// writeMonth prints r.month and s, the status of its current attempt. The JSON output and returned
-// error describe the session if --session is set, and the month otherwise.
+// writeMonth prints r.month together with s, the status of the month's current attempt. The JSON
+// output describes the session if --session is set, and the month otherwise. The returned error
+// reflects the session's outcome, except that without --session it is ErrNoResult if the month must
+// be repeated.
 func (r *run) writeMonth(s session.Status) error {
 	m := monitor.Combine(*r.month, s)
 	var err error
