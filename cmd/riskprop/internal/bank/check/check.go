@@ -2,7 +2,7 @@
 // estimated cost of a run, and what the scores will reveal. It needs no server, key or data from
 // other banks.
 //
-//   - check.go finds the folders and the terms, and reads the data.
+//   - check.go locates the data folders, loads the session's parameters and reads the data.
 //   - facts.go computes statistics.
 //   - cost.go estimates traffic, memory and CPU time.
 //   - text.go prints the results.
@@ -146,11 +146,11 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 // terms holds the parameters of the planned run.
 type terms struct {
 	schema.PropagateManifest
-	fromFile bool           // a session file was given; otherwise the period count comes from the data
+	fromFile bool           // whether a session file was given; if not, Periods comes from the data
 	session  config.Session // zero if no session file was given
 	members  []string       // the banks that take part, sorted
 	accounts map[string]int // number of accounts of each bank whose data were read
-	hubLimit uint32         // hub limit from --config, or 0
+	hubLimit uint32         // hub_limit setting in the --config file, or 0
 }
 
 // keyBits returns the key size stated by a version 3 session, or else the default.
@@ -212,8 +212,9 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 	return banks, members, nil
 }
 
-// banksFromConfig returns the bank named in o.Config, and members extended by the consortium's
-// roster. It sets t's hub limit, and defaults t's threshold to the consortium's.
+// banksFromConfig returns the bank that the --config file describes, and members with the
+// consortium's member names appended. It also sets t.hubLimit and, if t.Threshold is 0, copies the
+// threshold from the consortium.
 func (o Options) banksFromConfig(members []string, t *terms) ([]bank, []string, error) {
 	party, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
@@ -246,7 +247,8 @@ func (o Options) banksFromConfig(members []string, t *terms) ([]bank, []string, 
 	return []bank{{name: party.Name, folder: dir}}, members, err
 }
 
-// read loads b's data. If they are invalid, it records the problems and leaves b.ledger nil.
+// read loads b's data. If the files can be opened but their contents do not form a valid ledger, it
+// records the problems in r and leaves b.ledger nil.
 func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) {
 	u.Show("  reading %s …", b.folder)
 	if b.input, err = config.ReadBank(b.folder); err != nil {
@@ -260,8 +262,8 @@ func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) 
 	members = append(slices.Clone(members), b.name)
 	slices.Sort(members)
 	b.members = slices.Compact(members)
-	// Include own funds and income from non-members even if the session ignores them, so that their
-	// shares can be reported.
+	// Include own funds (such as cash deposits) and income from non-members even if the session
+	// ignores them, so that the report can break down all income by origin.
 	all := propagate.Rules(t.PropagateManifest).WithHubLimit(t.hubLimit)
 	all.OwnFunds, all.Outside = true, true
 	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(b.input, all.Compacted(), b.name, b.members)
@@ -303,8 +305,8 @@ func (r *report) inspect(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledge
 		u.Say("This assumes that all other banks in the data (%d) take part. Use --with to list the participants.",
 			len(f.Peers))
 	}
-	// The extra periods may hold only transactions that the session ignores, so reread the data
-	// under the session's rules.
+	// If the data have more periods than the session, the extra periods may hold only transactions
+	// that the session ignores. Reread the data under the session's rules to find out.
 	if t.fromFile && f.Periods > int(t.Periods) {
 		if l, err = b.input.Read(propagate.Rules(t.PropagateManifest).Compacted(), b.name, members); err != nil {
 			return nil, err

@@ -23,16 +23,16 @@ type runCost struct {
 	CPU     float64 `json:"cpu_seconds"`
 	KeyRead int     `json:"key_bytes_read"` // portion of Read due to an average key generation
 
-	// Bytes written for key generation and comparison, from protocol 6 on. Written includes Key and
-	// Comparison.
+	// Bytes written, from protocol 6 on, for key generation and for the secure comparison that
+	// selects the alerts. Written includes Key and Comparison.
 	Key        int `json:"key_bytes,omitempty"`     // mean for key generation
 	KeyHigh    int `json:"key_bytes_p99,omitempty"` // 99th percentile for key generation
 	Comparison int `json:"comparison_bytes,omitempty"`
 }
 
 // accountsBefore returns the total account count of the n members that precede this bank in the
-// cyclic roster, and whether any count was guessed. If the roster is too short, the missing members
-// are assumed to be this bank's size.
+// roster, wrapping around at its start, and whether any count was guessed. If there are fewer than
+// n other members, the missing ones are assumed to be as large as this bank.
 func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
 	at := slices.Index(t.members, f.Bank)
 	unknown := make([]string, n)
@@ -48,8 +48,9 @@ func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
 	return total, guessed
 }
 
-// guessAccounts estimates bank's account count, assuming that the same fraction of every bank's
-// accounts pass scores to f.Bank. If the sample is too small, it returns f.Accounts.
+// guessAccounts estimates how many accounts the named bank has, assuming that the same fraction of
+// every bank's accounts pass scores to f.Bank. If there are too few such accounts to extrapolate
+// from, it returns f.Accounts.
 func (f *facts) guessAccounts(bank string) int {
 	const minSample = 10
 	if f.sources[f.Bank] < minSample || f.sources[bank] == 0 {
@@ -82,21 +83,22 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	if schema.VersionFeatures(t.Version).PlainInitial {
 		perAccount += 8 - ciphertext
 	}
-	// These bytes are both written and read: a bank receives as many tags as it sends, and reads
-	// back its broadcasts and its messages to itself.
+	// These bytes are both written and read. A bank receives as many tags (which the banks use to
+	// match their payments) as it sends, and reads back its broadcasts and its messages to itself.
 	both := tags*shared + f.Accounts*perAccount + packed(f.Accounts)*(ciphertext+2*residue)
-	// Count the remaining residues exchanged to decrypt the scores: partial decryptions and the
-	// other banks' lists.
+	// Count the other values modulo N that are exchanged to decrypt the scores: the partial
+	// decryptions, and the values that the other banks submit for decryption.
 	written := threshold * packed(others) / (banks - 1)
 	read := threshold*packed(f.Accounts+others) + packed(others)
-	// A bank that helps to decrypt another's scores also broadcasts one half of each mask, and
-	// sends the other half to the scores' owner.
+	// With alert_share, each bank that helps to decrypt another bank's scores first masks them. It
+	// broadcasts one half of each encrypted mask, and sends the other half to the scores' owner.
 	if t.AlertShare > 0 {
 		helped, _ := f.accountsBefore(t, threshold)
 		written = 3 * packed(helped)
 		read += threshold * (packed(f.Accounts+others) + packed(f.Accounts))
 	}
-	key, keyHigh := cost.Key(t.Keygen(), banks) // reusing a key also requires reading its key generation
+	// A run that reuses a key still reads the records of that key's generation.
+	key, keyHigh := cost.Key(t.Keygen(), banks)
 	comparison, shares := cost.Comparison(t.PropagateManifest, banks, (f.Accounts+others)/banks)
 	c := runCost{
 		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue),

@@ -25,15 +25,15 @@ type facts struct {
 	// payerCap or more.
 	Payers   [payerCap + 1]int `json:"accounts_by_foreign_payers"`
 	Withheld map[int]int       `json:"withheld_by_min_sources"`
-	// Opened is the number of accounts released under open_share. If it is nonzero, Payers and
-	// Withheld cover only these accounts.
+	// Opened is the number of accounts whose scores are released under open_share, or 0 if
+	// open_share is not set. If it is nonzero, Payers and Withheld cover only these accounts.
 	Opened   int      `json:"opened,omitempty"`
 	Budget   int      `json:"alert_budget,omitempty"`
 	Small    int      `json:"edges_below_min_amount,omitempty"`
 	Cost     runCost  `json:"cost"`
 	Warnings []string `json:"warnings,omitempty"`
 
-	summands int            // total terms in the weighted sums of one neighbourhood iteration
+	summands int            // number of terms added up in one iteration of the neighbourhood method
 	sent     int            // encrypted scores sent per iteration, summed over all periods
 	received int            // encrypted scores received per iteration, summed over all periods
 	sources  map[string]int // scores needed from each bank, including this one, summed over all periods
@@ -76,9 +76,10 @@ func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 			if peers[other] == nil {
 				peers[other] = &peer{Name: other}
 			}
-			peers[other].Edges++ // excluded edges are still compared with the peer
+			peers[other].Edges++ // edges excluded from scoring are still matched with the peer
 		}
-		if t.Neighbourhood && !l.Feeds(e) { // this method ignores own funds and income from non-members
+		// The neighbourhood method ignores own funds and income from non-members.
+		if t.Neighbourhood && !l.Feeds(e) {
 			f.Edges--
 		}
 		if e.LeftOut {
@@ -100,8 +101,8 @@ func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 			peers[other].Income += amount
 		}
 	}
-	// Entries in the margin (the days around a period) are compared too, so they count towards
-	// max_edges.
+	// Payments in the margin (the days just before and after a period) are also matched with the
+	// peer's records, so they count towards max_edges.
 	for _, e := range l.SharedOf(int(t.Periods), l.Len(), l.Entries()) {
 		if p := peers[l.Peer(e)]; p != nil {
 			p.Edges++
@@ -124,7 +125,7 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 	}
 	all := l.Unmatched()
 	f.sources = make(map[string]int)
-	seen := make([]int, l.Endpoints()) // per account: 1 + the last period in which it was a source
+	seen := make([]int, l.Endpoints()) // per account: 1 + the last period in which its score was needed
 	for period := range l.Periods() {
 		sent := make(map[sending]bool)
 		first, end := l.Period(period)
@@ -147,9 +148,9 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 	}
 }
 
-// countPayers tallies the released accounts by their number of sources at other banks, and counts
-// how many would be withheld at several values of min_sources. Sources are payers and, with the
-// neighbourhood method, also payees.
+// countPayers fills in f.Opened, f.Payers and f.Withheld. It groups the accounts whose scores are
+// released by their number of payers at other banks, and counts how many scores would be withheld
+// at several values of min_sources. With the neighbourhood method, payees count as payers too.
 func (f *facts) countPayers(l *ledger.Ledger, t terms) {
 	var opened []int
 	if t.OpenShare > 0 {

@@ -97,8 +97,8 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 	}
 }
 
-// sayPayers prints how many accounts have so few sources at other banks that their scores could
-// reveal the sources' scores.
+// sayPayers prints how many accounts have only a few payers at other banks (or counterparties, with
+// the neighbourhood method). The final score of such an account can reveal those payers' scores.
 func (f *facts) sayPayers(u *ui.UI, t terms) {
 	switch {
 	case f.Payers[0] == f.Accounts:
@@ -134,7 +134,8 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 	}
 }
 
-// share formats accounts as a percentage of the accounts whose scores are released.
+// share formats a number of accounts as a percentage of f.Opened, or of all accounts if f.Opened is
+// 0.
 func (f *facts) share(accounts int) string {
 	return percent(float64(accounts), float64(cmp.Or(f.Opened, f.Accounts)))
 }

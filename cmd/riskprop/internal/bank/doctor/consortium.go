@@ -35,8 +35,8 @@ func (c *checker) checkConsortium() {
 	}
 }
 
-// describeConsortium reports a consortium file's fingerprint and threshold. The session's
-// threshold, if known, overrides the file's.
+// describeConsortium reports a consortium file's fingerprint and decryption threshold. If the
+// --session file determines a threshold, that value is reported instead.
 func (c *checker) describeConsortium() {
 	threshold, caveat := c.sessionThreshold(), ""
 	if threshold == 0 {
@@ -47,7 +47,7 @@ func (c *checker) describeConsortium() {
 		c.party.Consortium, threshold+1, human.List(c.roster.Names()), c.consortium.Fingerprint(), caveat)
 }
 
-// sessionThreshold returns the key threshold of the --session file, or 0 if it is unknown.
+// sessionThreshold returns the decryption threshold for the --session file, or 0 if it is unknown.
 func (c *checker) sessionThreshold() int {
 	session, err := config.LoadSession(c.session)
 	if err != nil || session.Kind != schema.Propagate { // checkData reports an unusable session file

@@ -8,15 +8,15 @@
 //   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
-//   - months.go selects that log, and checks last month's log and the bank's past sessions.
+//   - months.go selects the log to check, and checks last month's log and the bank's past sessions.
 //   - line.go measures upload speed and reads the latest records.
 //   - operator.go checks what only the operator sees: account limits, streams and replicas.
 //
 // A check is skipped if a prerequisite has failed, so the first failure should be fixed first.
 //
-// An invocation writes at most two probe records to the log, a signed note and a part, in a new
-// session that nobody else joins. It attempts no forbidden operations, since the servers would
-// report them as an attack.
+// An invocation writes at most two test records to the log: a signed note and a message part. Both
+// belong to a new session that nobody else joins. The command attempts no forbidden operations,
+// since the servers would report them as an attack.
 package doctor
 
 import (
@@ -71,13 +71,13 @@ type Report struct {
 	Failed   int         `json:"failed"`
 	Warnings int         `json:"warnings"`
 
-	// These are set only for an invitation.
+	// These fields are set only if the consortium is defined by an invitation.
 	Fingerprint string                    `json:"fingerprint,omitempty"`
 	Digest      string                    `json:"digest,omitempty"`
 	Thresholds  []config.MonthlyThreshold `json:"thresholds,omitempty"`
 }
 
-// checker runs the checks for one party. The fields from party onwards are zero until a check has
+// checker runs the checks for one party. The fields in the second group are zero until a check has
 // loaded them successfully.
 type checker struct {
 	Report
@@ -92,7 +92,7 @@ type checker struct {
 	party       *config.Party
 	consortium  *config.Consortium
 	roster      *schema.Roster
-	id          *config.Identity // set only if its keys match the consortium's
+	id          *config.Identity // set only if the consortium lists this identity's keys
 	resultsSize int64            // estimated bytes for one run's results; 0 if unknown
 }
 

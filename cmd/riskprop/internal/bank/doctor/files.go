@@ -170,8 +170,8 @@ func (c *checker) checkData() {
 	c.ok("data", "%s)", text)
 }
 
-// checkCeiling checks the number of accounts against max_accounts, taken from the session file or
-// else from the invitation's terms for month.
+// checkCeiling checks the number of accounts against max_accounts. The limit comes from the session
+// file or, without one, from the invitation's terms for the given month.
 func (c *checker) checkCeiling(month string, accounts int) {
 	const remedy = "all members must have the new max_accounts: see docs/invitations.md"
 	session, err := config.LoadSession(c.session)

@@ -18,7 +18,7 @@ import (
 
 const (
 	latestHeads = 64      // number of recent heads that checkLatest examines
-	minProgress = 8 << 10 // bytes that count as progress; more than heartbeats and retries produce
+	minProgress = 8 << 10 // bytes received that count as progress; exceeds heartbeat and retry traffic
 	slowLine    = 0.5     // upload rate in Mbit/s below which checkLine warns
 
 	findDamage = "ask the operator to run riskprop log check, which identifies the damaged server and how to repair it"
@@ -118,7 +118,8 @@ func (l *watchedLog) waitForStall(ctx context.Context) error {
 	}
 }
 
-// checkLine measures upload speed by sending a maximum-size part.
+// checkLine measures upload speed by sending a request as large as the largest record. The server
+// does not store it.
 func (c *checker) checkLine(ctx context.Context, l *watchedLog) {
 	const remedy = "check the network between this machine and the servers: sessions need 1 Mbit/s or more"
 	ctx, cancel := context.WithTimeout(ctx, 4*c.timeout)
@@ -138,10 +139,12 @@ func (c *checker) checkLine(ctx context.Context, l *watchedLog) {
 	}
 }
 
-// checkLatest looks for damaged records, which a server reports as missing. Until the timeout, it
-// fetches the latest heads from their senders' streams, along with the parts they list for this
-// party. In a key generation or protocol 6, senders may withhold broadcasts, so these are checked
-// only once the session has reached a later round.
+// checkLatest looks for damaged records, which a server reports as missing. It fetches the latest
+// heads from their senders' streams, along with the parts that those heads list for this party, and
+// stops after l.timeout.
+//
+// In a key generation, and from protocol 6 on, a sender may publish a broadcast later than the head
+// that lists it. In such sessions, broadcasts are checked only once a later round has begun.
 func (l *logCheck) checkLatest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()

@@ -24,13 +24,13 @@ type logCheck struct {
 	*checker
 	log    bus.Log
 	rights func(context.Context) (rights, error)
-	slot   schema.Slot // the probe's slot
-	data   []byte      // the probe, a signed note; nil for the auditor, who signs nothing
+	slot   schema.Slot // address of the test record on the log
+	data   []byte      // the test record, a signed note; nil for the auditor, who signs nothing
 
 	members       []string        // members that must have streams on this log
 	before, after time.Time       // local times before writing the probe and after reading it back
 	probe         bus.Record      // the probe as read back from the log
-	peers         map[string]peer // details from each other member's latest round 0 head
+	peers         map[string]peer // other members' setups, by name, from the latest head each wrote in round 0
 	latest        []bus.Record    // most recent heads on the log
 }
 
@@ -38,7 +38,7 @@ type logCheck struct {
 type peer struct {
 	at       time.Time
 	software string // self-reported riskprop version
-	mismatch string // how its consortium differs from this party's, if that can be seen
+	mismatch string // how the peer's consortium differs from ours; empty if no difference was seen
 }
 
 // rights describes the permissions that a server grants; see jet.Rights.
@@ -47,7 +47,7 @@ type rights interface {
 	MayRead(subject string) bool
 }
 
-// checkLog connects to servers, which have accepted the party's login, and checks the log.
+// checkLog checks the log through the given servers, which have already accepted the party's login.
 func (c *checker) checkLog(ctx context.Context, servers []string) {
 	credentials, err := client.Credentials(c.party, c.id)
 	if err != nil {
@@ -128,12 +128,15 @@ func newLogCheck(c *checker, log bus.Log, getRights func(context.Context) (right
 	return l, err
 }
 
-// checkAll runs the log checks, starting with those that need no probe.
+// checkAll runs the log checks. It confirms that the log is readable before writing the test
+// record.
 func (l *logCheck) checkAll(ctx context.Context) {
 	if !l.checkAnswers(ctx) || !l.readHeads(ctx, false) {
 		return
 	}
-	if !l.party.SharedAccount { // checkServers already warned that a shared account lacks these restrictions
+	// A shared NATS account has no per-party permissions. checkServers has already warned about
+	// that.
+	if !l.party.SharedAccount {
 		l.checkRights(ctx)
 	}
 	if l.id.Role == config.Member && l.checkPublish(ctx) && l.readHeads(ctx, true) {
@@ -173,7 +176,8 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 }
 
 // readHeads reads all heads on the log and reports whether it succeeded. If awaitProbe is set, it
-// also waits for this invocation's probe.
+// waits until the test record from checkPublish appears. Otherwise it checks the order of the heads
+// and saves the most recent ones in l.latest.
 func (l *logCheck) readHeads(ctx context.Context, awaitProbe bool) bool {
 	errCaughtUp := errors.New("everything on the log has been read")
 	order := headorder.New(l.roster)
@@ -214,8 +218,8 @@ func (l *logCheck) readHeads(ctx context.Context, awaitProbe bool) bool {
 // skewWarning is the clock skew above which checkSkew warns.
 const skewWarning = 2 * time.Second
 
-// observe saves record if it is this invocation's probe, or updates l.peers if it is another
-// member's head.
+// observe saves record in l.probe if it is this invocation's test record, or updates l.peers if it
+// is another member's head.
 func (l *logCheck) observe(record bus.Record) {
 	slot, err := schema.ParseSubject(record.Subject)
 	if err != nil || !slices.Contains(l.roster.Names(), slot.From) {
@@ -224,8 +228,8 @@ func (l *logCheck) observe(record bus.Record) {
 	event, err := schema.Open(record.Subject, record.Data, l.roster)
 	switch {
 	case record.Subject == l.slot.Subject() && err == nil:
-		// Read the clock now, since the common stream may timestamp the probe seconds after Append
-		// returns.
+		// Read the local clock now rather than when Append returns. The probe gets its timestamp
+		// when it is copied to the stream that all parties read, which may be seconds later.
 		l.probe, l.after = record, l.now()
 	case slot.From == l.id.Name:
 	case err != nil:
@@ -236,8 +240,8 @@ func (l *logCheck) observe(record bus.Record) {
 	}
 }
 
-// describeMismatch returns a message if head is a doctor probe with a different consortium
-// fingerprint, and "" otherwise.
+// describeMismatch returns a message if head is a test record written by doctor whose consortium
+// fingerprint differs from ours. Otherwise it returns "".
 func (l *logCheck) describeMismatch(head *schema.Head) string {
 	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
 		return ""
@@ -272,8 +276,9 @@ func (l *logCheck) checkRights(ctx context.Context) {
 	}
 }
 
-// checkPublish writes the probe and then a part that no head lists, since the parts stream can
-// refuse writes while the heads stream accepts them.
+// checkPublish writes the test record and then a dummy message part, and reports whether the log
+// accepted both. Heads and parts are stored in separate streams, so one write can succeed while the
+// other fails.
 func (l *logCheck) checkPublish(ctx context.Context) bool {
 	l.before = l.now()
 	err := l.log.Append(ctx, l.slot.Subject(), l.data)
@@ -326,7 +331,8 @@ func (l *logCheck) checkSkew() {
 	}
 }
 
-// checkPeers reports when each other member last started a session or ran doctor.
+// checkPeers reports when each other member last wrote a head in round 0, for example by starting a
+// session or running doctor. It warns if a member has a different consortium or riskprop version.
 func (l *logCheck) checkPeers() {
 	if len(l.peers) == 0 && logspec.Several(l.party, l.now()) {
 		l.ok("peers", "no other member has written to this period's log yet")

@@ -19,8 +19,9 @@ func (c *checker) months() (last, current string) {
 	return dates.LastMonth(c.now()), dates.Month(c.now())
 }
 
-// consortiumWith returns the latest consortium, unless the named bank is leaving and appears only
-// in this or last month's consortium, which it may still need for a run.
+// consortiumWith returns a consortium that lists the named party. It tries the latest consortium,
+// then the ones for this month and last month, since a departing bank may still have to run those
+// months. If none lists the party, it returns the latest.
 func (c *checker) consortiumWith(name string) *config.Consortium {
 	last, current := c.months()
 	for _, one := range []*config.Consortium{c.consortium, c.consortium.Invited(current), c.consortium.Invited(last)} {
@@ -41,9 +42,10 @@ func (c *checker) ownLogs() []config.Log {
 	})
 }
 
-// chooseLog points c.party at the current month's log and returns that log. If the bank is not a
-// member there, it picks the bank's next log, or else its last. The returned Members must have
-// streams on the log.
+// chooseLog selects the log to check, points c.party at it and returns it. It prefers the current
+// month's log. If the bank is not a member of that log, it picks the next log that the bank will
+// use, or else the last one it used. The result's Members are the banks expected to have streams
+// there.
 func (c *checker) chooseLog() config.Log {
 	logs := c.ownLogs()
 	if len(logs) == 0 {
@@ -93,8 +95,8 @@ func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
 	}
 }
 
-// checkForgotten warns if a repeat run is waiting for this bank, but the bank has deleted that
-// month with riskprop forget.
+// checkForgotten warns if the rerun of a month is waiting for this bank, but the bank has deleted
+// that month with riskprop forget.
 func (c *checker) checkForgotten(ctx context.Context, handle *jet.Log) {
 	if c.party.Invitation == nil {
 		return
@@ -115,8 +117,8 @@ func (c *checker) checkForgotten(ctx context.Context, handle *jet.Log) {
 	}
 }
 
-// isAwaited reports whether the month's run is waiting for this bank. It returns false if log is
-// retired.
+// isAwaited reports whether the run described by terms is waiting for this bank. It returns false
+// if log does not exist, for example because it was retired.
 func (c *checker) isAwaited(ctx context.Context, log *jet.Log, terms config.Terms) (bool, error) {
 	fold := client.NewMonthReader(terms)
 	awaited := func() bool {
@@ -133,8 +135,8 @@ func (c *checker) isAwaited(ctx context.Context, log *jet.Log, terms config.Term
 	return awaited(), err
 }
 
-// checkSessions checks that the sessions the bank has recorded are still on the logs. A lost
-// session is only a warning, since next month can still run.
+// checkSessions checks that the sessions recorded in the bank's files are still on the logs. A lost
+// session causes only a warning, since it does not prevent next month's run.
 func (c *checker) checkSessions(ctx context.Context, handle *jet.Log) {
 	losses, err := audit.Losses(ctx, c.party, c.consortium, handle)
 	if err != nil {

@@ -75,8 +75,8 @@ func (c *checker) checkLimits(ctx context.Context, connection *jet.Conn, plan []
 	}
 }
 
-// checkLive checks a log that exists or should exist. Verifying a finished log's stored records is
-// left to riskprop log check.
+// checkLive checks the streams of a log that exists or should exist. If the log's state is
+// [logspec.Finished], its stored records are not verified here; riskprop log check does that.
 func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned logspec.Log) {
 	log := planned.LogConfig
 	states, err := jet.Check(ctx, connection, log)

@@ -233,9 +233,9 @@ func (c *checker) checkMonitors(ctx context.Context) {
 	}
 }
 
-// checkCapacity checks a server's storage usage and that all members' quotas fit. The disk may have
-// less space than the server measured at startup, which is detectable only on the server's own
-// machine.
+// checkCapacity checks a server's storage usage, and that the members' quotas fit in its storage.
+// The disk may have less space now than the server measured at startup. This can be detected only
+// if doctor runs on the server's machine.
 func (c *checker) checkCapacity(address string, s monitor.Storage) {
 	used, limit := human.Size(int64(s.Used)), human.Size(int64(s.Config.Limit))
 	capacity := s.Config.Limit

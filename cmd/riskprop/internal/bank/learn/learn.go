@@ -1,5 +1,5 @@
 // Package learn implements the learn command, which scores a bank's accounts with a model trained
-// on past reports.
+// on the accounts that the bank has reported as suspicious.
 package learn
 
 import (
@@ -66,7 +66,8 @@ func (o Options) learns() bool { return o.Out != "" || o.SaveModel != "" || o.Sa
 // Trains reports whether the options make the command train a model.
 func (o Options) Trains() bool { return o.learns() && o.Model == "" }
 
-// largeFile is the transactions file size at which garbage collection is made more frequent.
+// largeFile is the size, in bytes, at which a transactions file makes readMonth increase the
+// frequency of garbage collection.
 const largeFile = 50 << 20
 
 // Run executes the learn command. It writes either all requested files or none.
@@ -176,7 +177,8 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 		}
 	}
 	pipeline := j.pipeline()
-	// Train even for --save-experience alone, since the model's quality reveals misplaced reports.
+	// Train even if --save-experience is the only output, since poor model quality shows the user
+	// that the reports do not match the data.
 	s, err := pipeline.Run(ctx, j.history)
 	if err != nil {
 		return nil, err

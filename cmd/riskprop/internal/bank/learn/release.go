@@ -17,18 +17,19 @@ import (
 	"riskprop/party/learn"
 )
 
-// addNoise applies the Gaussian mechanism to sum. The noise library is imported only by this
-// command, because its global flags, such as -v, would clash with other programs' flags.
+// addNoise adds Gaussian noise to sum for differential privacy. The noise library is imported here
+// rather than in party/learn because it registers global flags, such as -v, that would clash with
+// the flags of programs that import party/learn.
 func addNoise(sum, sensitivity int64) (int64, error) {
 	return noise.Gaussian().AddNoiseInt64(sum, 1, sensitivity, learn.Epsilon, learn.Delta)
 }
 
-// epsilonSpent returns the combined ε of the given number of experience files, rounded up to a
-// tenth. Together, n files disclose as much as one file with 1/n of the noise variance.
+// epsilonSpent returns the total privacy loss ε of the given number of experience files, rounded up
+// to a tenth. Together, n files disclose as much as one file with 1/n of the noise variance.
 func epsilonSpent(files int) float64 {
 	sigma := func(epsilon float64) float64 { return noise.SigmaForGaussian(1, 1, epsilon, learn.Delta) }
 	joint := sigma(learn.Epsilon) / math.Sqrt(float64(files))
-	const maxTenths = 7000 // above ε = 700, exp(ε) soon overflows and no privacy remains
+	const maxTenths = 7000 // limits the search to ε ≤ 700, which offers no privacy; exp(ε) overflows near 710
 	tenths := 1 + sort.Search(maxTenths, func(i int) bool { return sigma(float64(i+1)/10) <= joint })
 	return float64(tenths) / 10
 }
@@ -43,10 +44,13 @@ type release struct {
 	Record  string  `json:"record"`
 }
 
-// release returns the experience file for the bank's reports. Fresh noise would spend privacy
-// budget again, so each file is first saved under the digest of its reports and later reused. Files
-// are saved in the user's configuration folder, because data folders are copied and recreated each
-// month.
+// release returns the bank's experience file, a noisy summary of its reported accounts, and a
+// description of that file for the command's output.
+//
+// Generating new noise for the same accounts would spend more privacy budget. Each file is
+// therefore saved under a digest of the reported accounts, and reused if the digest recurs. The
+// copies are kept in the user's configuration folder, because data folders are copied and recreated
+// each month.
 func (j *job) release(bank string) (*release, *learn.Experience, error) {
 	home, err := os.UserConfigDir()
 	if err != nil {
@@ -60,7 +64,7 @@ func (j *job) release(bank string) (*release, *learn.Experience, error) {
 	name := j.history.Digest() + ".json"
 	err = record.Write(disk.File{Path: name, Text: x.Encode})
 	reused := errors.Is(err, fs.ErrExist)
-	if reused { // discard the new noise unseen and reuse the saved file
+	if reused { // use the saved file; the newly generated one is never disclosed
 		x, err = load(record.Path(name), maxExperience, learn.ParseExperience)
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ type report struct {
 	Unplaced     int      `json:"reports_unplaced,omitempty"`
 	Release      *release `json:"release,omitempty"`
 	MeanScore    float64  `json:"mean_score,omitempty"`
-	Marked       int      `json:"marked_reported,omitempty"` // number of accounts that score 1 because of a report
+	Marked       int      `json:"marked_reported,omitempty"` // accounts that score 1 because they were reported
 
 	hidden bool
 }

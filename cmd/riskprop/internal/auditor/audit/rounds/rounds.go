@@ -15,7 +15,7 @@ import (
 // Mark is the prefix of a line that reports a fault.
 const Mark = "!!"
 
-// View shows a replay.
+// View displays the events of a session as an audit replays them.
 type View interface {
 	audit.View
 	End() // called after the audit, before the verdict is shown
@@ -48,8 +48,8 @@ func remark(e audit.Event) string {
 	return ""
 }
 
-// Only is a View that forwards faults and the events of Round. If Round is nil, it forwards every
-// event.
+// Only is a View that filters events by round. It forwards the events whose round number is *Round,
+// and faults from any round. If Round is nil, it forwards every event.
 type Only struct {
 	View
 	Round *int
