@@ -32,7 +32,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// Exit statuses.
+// Exit statuses. StatusEnded means that a session ended without a result or that verification
+// failed.
 const (
 	StatusOK = iota
 	StatusFailed
@@ -64,7 +65,8 @@ func Main() {
 	os.Exit(Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// ambiguousAmount matches a flag with an amount such as 1.500, where the user may have meant 1500.
+// ambiguousAmount matches a flag whose value looks like 1.500. That is parsed as 1.5, but the user
+// may have meant 1500.
 var ambiguousAmount = regexp.MustCompile(`--(min-amount|min-turnover|quota)[ =][1-9]\d{0,2}\.\d{3}\b`)
 
 // Run executes the command line args until it finishes or ctx is done, and returns the exit status.
@@ -114,8 +116,8 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	deletes := line.Forget.Yes
 	incremental := deletes || command.Selected().Name == "monthly"
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
-		// A reader such as head(1) may close the pipe early. Report that only if it may have left
-		// file changes incomplete.
+		// A reader such as head(1) may close the pipe early. Do not report that for commands whose
+		// result is their printed output, unless they were also deleting data.
 		if deletes || !outputIsAnswer || !stoppedByReader(ctx, err) {
 			u.Error(explainInterruption(ctx, adviseConfig(err), incremental))
 		}
@@ -139,8 +141,8 @@ func Parse(args []string) error {
 	return err
 }
 
-// newParser returns a parser that fills in line. It panics if commandLine has an invalid struct
-// tag.
+// newParser returns a parser that stores its results in *line. It panics if commandLine has an
+// invalid struct tag.
 func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 	options = append(flags.Decimal(), options...)
 	return kong.Must(line, append([]kong.Option{
@@ -168,8 +170,9 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 	}, options...)...)
 }
 
-// explainInterruption adds an explanation for the user if err was caused by cancelling ctx.
-// incremental indicates that the command may already have changed files and can be resumed.
+// explainInterruption adds an explanation for the user if err was caused by cancelling ctx. If
+// incremental is true, the command may already have changed files, and the user is told to rerun
+// it.
 func explainInterruption(ctx context.Context, err error, incremental bool) error {
 	format := "stopped, nothing was written: %w"
 	if incremental {

@@ -17,15 +17,15 @@ import (
 )
 
 // configVariable is the environment variable that supplies a default for --config. The server
-// command ignores it, since it takes a NATS configuration.
+// command ignores the variable, because its --config names a NATS configuration file.
 const configVariable = "RISKPROP_CONFIG"
 
 // defaultConfig is the configuration file that "riskprop init" writes. It is looked up in the
 // current folder if configVariable is unset.
 const defaultConfig = "config.yaml"
 
-// extendConfigFlags makes every --config flag except the server's accept a folder, and mentions
-// that and configVariable in its help.
+// extendConfigFlags makes --config accept a folder as well as a file, in every command except
+// "server". It also extends the flag's help to mention folders and RISKPROP_CONFIG.
 func extendConfigFlags(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {
@@ -100,9 +100,10 @@ func impliedConfig(c *kong.Context) string {
 	return file
 }
 
-// impliedSession returns the session named in the configuration, unless the invocation selects
-// sessions another way. An unreadable configuration is an error here only if the command requires a
-// session; other commands report the failure themselves.
+// impliedSession returns the default for --session, which is read from the configuration. It
+// returns "" if the command has no such default, or if --month or evidence files are given. An
+// unreadable configuration is an error here only if the command requires a session; other commands
+// report the failure themselves.
 func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
@@ -114,7 +115,8 @@ func impliedSession(c *kong.Context) (string, error) {
 	if flag := flags.Given(c, "config"); flag != nil {
 		file = c.FlagValue(flag).(string)
 	}
-	// Skip non-regular files: a pipe can be read only once, and the command still needs it.
+	// Skip non-regular files: a pipe can be read only once, and the command itself must read the
+	// configuration later.
 	if info, err := os.Stat(file); file == "" || (err == nil && !info.Mode().IsRegular()) {
 		return "", nil
 	}

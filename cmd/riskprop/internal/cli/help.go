@@ -28,8 +28,8 @@ func epilogue(command *kong.Node) string {
 	return strings.TrimSpace(section)
 }
 
-// printHelp prints kong's help, then prints the epilogue separately so that kong does not reflow
-// it. The top-level help lists only the main commands.
+// printHelp prints kong's help, followed by the command's section of help.txt, which is printed
+// separately so that kong does not reflow it. The top-level help lists only commands tagged "main".
 func printHelp(options kong.HelpOptions, c *kong.Context) error {
 	if command := c.Selected(); command != nil {
 		return writeHelp(options, c, epilogue(command))
@@ -75,8 +75,8 @@ func (h helpCommand) Run(c *kong.Context) error {
 	return nil
 }
 
-// descend walks down from node while words name subcommands. It returns the node reached and the
-// remaining words.
+// descend follows the subcommand names at the start of words down the command tree from node. It
+// returns the node reached and the remaining words.
 func descend(node *kong.Node, words []string) (*kong.Node, []string) {
 	for _, child := range node.Children {
 		if len(words) > 0 && child.Name == words[0] {

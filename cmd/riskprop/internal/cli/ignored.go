@@ -17,9 +17,9 @@ type ignoredFlags struct {
 	names   string // space-separated flag names
 }
 
-// ignoredFlags lists the ineffective flag combinations that released versions accept. Rejecting
-// them would break scripts, so they only cause a warning. New flags should use kong's xor tag or a
-// Validate method instead.
+// ignoredFlags lists the flags that have no effect in certain modes. Released versions accept these
+// combinations and rejecting them would break scripts, so they only cause a warning. New flags
+// should use kong's xor tag or a Validate method instead.
 func (l *commandLine) ignoredFlags() []ignoredFlags {
 	e, audit := l.Evaluate, l.Audit.Replay
 	return []ignoredFlags{

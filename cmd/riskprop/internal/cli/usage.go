@@ -29,8 +29,8 @@ func addShortFlags(k *kong.Kong) error {
 	return nil
 }
 
-// guessedCommands maps command names that users may expect from other tools to advice. The parser
-// itself suggests only similar spellings.
+// guessedCommands holds advice for commands that do not exist but that users are likely to try. The
+// parser itself suggests only similar spellings.
 var guessedCommands = map[string]string{
 	"run":    "riskprop demo runs all banks, and riskprop party runs one",
 	"verify": "riskprop audit verifies a session, and riskprop check validates a bank's data",

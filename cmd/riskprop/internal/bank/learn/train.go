@@ -29,7 +29,9 @@ type job struct {
 	stored     *learn.Model
 	experience []*learn.Experience
 	history    *learn.History
-	heldBack   map[string]int // accounts per label not used for training, in the last month with that label
+	// heldBack counts the accounts with each label that training ignores. Each count is from the
+	// latest month in which the label occurs.
+	heldBack map[string]int
 
 	// These fields describe the --data folder.
 	input    ledger.Files
@@ -37,8 +39,9 @@ type job struct {
 	features *learn.Features
 }
 
-// spillFolder creates a temporary folder for earlier months' features, in the output's nearest
-// existing ancestor. It returns "" if the features should stay in memory.
+// spillFolder creates a temporary folder, near the output, for keeping earlier months' features on
+// disk. If there are no earlier months or the folder cannot be created, dir is "" and the features
+// stay in memory.
 func (o Options) spillFolder() (dir string, remove func()) {
 	if len(o.History) == 0 {
 		return "", func() {}
@@ -54,7 +57,9 @@ func (o Options) spillFolder() (dir string, remove func()) {
 	return dir, remove
 }
 
-// readHistory reads the earlier months, and the labels of all months.
+// readHistory builds j.history from the --history folders and the current month, including their
+// labels. If spill is not empty, it names a folder to which earlier months' features are moved to
+// save memory.
 func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 	months, unused := make([]learn.Month, len(j.History)+1), j.TrainOn
 	reportedIn := make(map[string]flags.Folder)
@@ -87,8 +92,9 @@ func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 	return err
 }
 
-// warnOfWithdrawals warns when the labels in dir withdraw a report from an earlier folder. It
-// updates reportedIn, which maps each reported account to the folder containing its report.
+// warnOfWithdrawals warns when the labels in dir clear an account that was reported in an earlier
+// folder, which withdraws the report. It updates reportedIn, which maps each reported account to
+// the folder containing its report.
 func (j *job) warnOfWithdrawals(dir flags.Folder, labels ledger.Labels, reportedIn map[string]flags.Folder) {
 	for _, id := range slices.Sorted(maps.Keys(reportedIn)) {
 		if labels.Outcomes[id] == ledger.Cleared && labels.Reports[id] == nil {
@@ -111,7 +117,7 @@ func labelsIn(dir flags.Folder) string { return config.LabelsOf(string(dir)).Pat
 // readLabels loads the labels in dir, if any, into m.
 func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month) error {
 	journal, err := config.LabelsOf(string(dir)).Load()
-	j.labelled = journal != nil // --data is read last
+	j.labelled = journal != nil // the final value describes --data, which is read last
 	if err != nil || journal == nil {
 		return err
 	}
@@ -121,8 +127,8 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 			_, own := m.Ledger.Index(id)
 			return own || !readAgain || !reports[0].Dated()
 		}
-		// There can be millions of clearances, so keep only those that withdraw an earlier label or
-		// report.
+		// There can be millions of cleared accounts, so keep one only if it was labelled or
+		// reported in an earlier month.
 		return status.Meaning != ledger.Cleared || slices.ContainsFunc(earlier, func(e learn.Month) bool {
 			return e.Labels.ByID[id] != "" || e.Labels.Reports[id] != nil
 		})
@@ -137,8 +143,7 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 			m.Labels.ByID[id] = word
 		}
 	}
-	// With a stored model alone, reports are not matched to payments, so their dates are
-	// irrelevant.
+	// Report dates are not needed when only scoring with a stored model.
 	if j.Model != "" && len(j.Experience) == 0 && j.MeanScore == nil {
 		return nil
 	}
@@ -180,7 +185,7 @@ func (j *job) warnOfScores(s *learn.Scoring) {
 	}
 }
 
-// advise adds the remedy to an error about too few reports.
+// advise adds a remedy to err if training failed because too few accounts were reported.
 func (j *job) advise(err error) error {
 	path := labelsIn(j.Data)
 	switch {

@@ -16,7 +16,7 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// board holds the metrics of all months that one invocation of monthly processes.
+// board holds the metrics of all months processed by one invocation of the monthly command.
 type board struct {
 	party  string
 	folder string // node_exporter textfile directory, or empty if disabled
@@ -42,7 +42,8 @@ func newBoard(party, folder string, warn func(error)) *board {
 	return &board{party: party, folder: folder, warn: warn, months: make(map[string]monthMetrics)}
 }
 
-// setState records that a month's run has started or ended. session is nil if it has ended.
+// setState records that m's run has started or ended. The session argument holds the run's metrics,
+// and is nil once the run has ended.
 func (b *board) setState(m *riskprop.Month, state string, session *metrics) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -73,7 +74,7 @@ func (b *board) setLabels(state riskprop.LabelState) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.labels = &state
-	if len(b.months) > 0 { // a rejected --accept must leave the metrics file unchanged
+	if len(b.months) > 0 { // no month is recorded if --accept fails, so the metrics file stays unchanged
 		b.write()
 	}
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // cpuHook adds cpu_seconds, the process's CPU time since the session began, to the log line of each
-// completed round. Rounds replayed earlier to recover the key do not get the field.
+// completed round. It omits the field before the session begins, while the party replays a key
+// generation to recover its key share.
 type cpuHook struct{ before *float64 }
 
 // start records the CPU time at the start of the session. Later calls do nothing.

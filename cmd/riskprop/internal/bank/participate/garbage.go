@@ -12,7 +12,7 @@ import (
 // small heap it would be expensive and save little.
 const (
 	targetHeap                 = 80 << 20 // target heap size in bytes, subject to the bounds below
-	minGCPercent, maxGCPercent = 10, 200  // bounds on GOGC, as a percentage of the live heap
+	minGCPercent, maxGCPercent = 10, 200  // bounds on GOGC
 )
 
 const heapPollInterval = 50 * time.Millisecond
@@ -22,11 +22,12 @@ func garbagePercent(live uint64) int {
 	return min(max(int(100*targetHeap/max(live, 1))-100, minGCPercent), maxGCPercent)
 }
 
-// limitGarbage keeps adjusting the garbage collector to garbagePercent until stop is called. It
-// does nothing if GOGC is set in the environment.
+// limitGarbage periodically sets GOGC according to garbagePercent, until stop is called. It does
+// nothing if GOGC is set in the environment.
 //
-// It polls because a self-renewing runtime cleanup would miss collections that are already in
-// progress, such as the one triggered by loading a ledger.
+// It polls the heap size instead of registering a runtime.AddCleanup callback after each
+// collection. Such a callback would miss a collection that is already in progress, such as the one
+// triggered by loading a ledger.
 func limitGarbage() (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}

@@ -12,12 +12,13 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// heartbeatInterval is well below the heartbeat age that triggers the RiskpropPartyKilled alert.
+// heartbeatInterval is how often the heartbeat file is rewritten. It is well below the five minutes
+// of silence that trigger the RiskpropPartyKilled alert.
 const heartbeatInterval = 30 * time.Second
 
-// startHeartbeat periodically rewrites a node_exporter file until stop removes it. A killed party
-// leaves the file behind, so the crash is detected when the file goes stale or the next run finds
-// it.
+// startHeartbeat periodically writes a timestamp to a node_exporter metrics file in folder. Calling
+// stop removes the file. A killed party leaves it behind, so the crash is detected when the
+// timestamp goes stale or the next run finds the file.
 func startHeartbeat(folder string, o riskprop.Outcome, report func(error)) (stop func()) {
 	if folder == "" {
 		return func() {}

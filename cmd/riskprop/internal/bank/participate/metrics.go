@@ -20,8 +20,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// metrics holds a party's Prometheus metrics for one session. The "round" label is the round's kind
-// rather than its full name, which keeps the number of series bounded.
+// metrics holds a party's Prometheus metrics for one session. The "round" label holds the kind of
+// round (see roundKind) rather than its full name, which keeps the number of series bounded.
 type metrics struct {
 	registry *prometheus.Registry
 	labelled prometheus.Registerer // wraps registry, adding session, protocol and party labels
@@ -43,14 +43,14 @@ type metrics struct {
 	mu           sync.Mutex
 	state        health
 	waitingSince time.Time                // when the wait for this round's heads began; zero until then
-	counted      map[string]time.Duration // per peer, this round's wait time already added to m.waited
+	counted      map[string]time.Duration // wait time in this round that was already added to waited, by peer
 	heard        map[string]bool          // peers whose head for the current round has arrived
 }
 
 // health is the JSON response of /readyz.
 type health struct {
 	Session   string `json:"session"`
-	Round     string `json:"round"`     // current round; empty while the key is being read from the log
+	Round     string `json:"round"`     // name of the current round; empty before the first round
 	Running   bool   `json:"running"`   // whether the party is running the session or reading its key
 	Connected bool   `json:"connected"` // whether the log is reachable
 }
@@ -104,8 +104,8 @@ func newMetrics(session, protocol, party string) *metrics {
 	return m
 }
 
-// replaceCounter registers a counter, replacing any with the same name. This is needed because
-// monthly reconnects after "riskprop join".
+// replaceCounter registers a counter, replacing any with the same name. A counter can be registered
+// twice because the monthly command reconnects when its configuration or invitation changes.
 func replaceCounter(registry prometheus.Registerer, name, help string, value func() float64) {
 	counter := prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, value)
 	registry.Unregister(counter)
@@ -165,7 +165,7 @@ func (m *metrics) observe(e node.Event) {
 		m.recordsWritten.Add(float64(e.Records))
 		m.waitingSince = m.now()
 	case node.Waiting:
-		if m.waitingSince.IsZero() { // this party sent its head before a restart
+		if m.waitingSince.IsZero() { // no Sent event in this round, for example after a restart
 			m.waitingSince = m.now().Add(-e.Duration)
 		}
 		m.countWait(e.Awaited...)
@@ -195,7 +195,8 @@ func (m *metrics) countHead(e node.Event) {
 	}
 }
 
-// countWait adds each peer's not yet recorded wait time to m.waited.
+// countWait adds to m.waited the time spent waiting for each of peers in this round, less the time
+// that earlier calls added.
 func (m *metrics) countWait(peers ...string) {
 	if m.waitingSince.IsZero() {
 		return

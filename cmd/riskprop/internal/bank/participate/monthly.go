@@ -37,8 +37,8 @@ func (o MonthlyOptions) Validate() error {
 	return nil
 }
 
-// monthlyReport is the JSON output of monthly: the outcomes of the latest month and of any earlier
-// months processed.
+// monthlyReport is the JSON output of the monthly command: the outcomes of the latest month and of
+// any earlier months processed.
 type monthlyReport struct {
 	*riskprop.MonthOutcome
 	Earlier []*riskprop.MonthOutcome `json:"earlier,omitempty"`
@@ -90,14 +90,16 @@ type monthlyInvocation struct {
 func (c *monthlyInvocation) pendingMonths(first *riskprop.Month) []string {
 	months := []string{first.Name()}
 	if c.Month == "" && !c.DryRun && !c.Accept {
-		if m, err := riskprop.LoadMonth(c.Config, "last"); err == nil { // running the month will report the error
+		// An error can be ignored here, because c.run loads the configuration again and reports it.
+		if m, err := riskprop.LoadMonth(c.Config, "last"); err == nil {
 			months = append(m.OpenBefore(), m.Name())
 		}
 	}
 	if !slices.Equal(months, []string{first.Name()}) {
 		c.multiMonth.Store(true)
 	}
-	// Add these fields to the UI's logger only: the node adds them to its own log lines.
+	// Add the party and session fields only to the UI's logger. Package node adds them to its own
+	// log lines.
 	fields := c.logger.With().Str("party", c.party)
 	if !c.multiMonth.Load() {
 		fields = fields.Str("session", first.Session.ID)
@@ -106,7 +108,8 @@ func (c *monthlyInvocation) pendingMonths(first *riskprop.Month) []string {
 	return months
 }
 
-// run processes the named month, and calls prepared once its data is loaded.
+// run processes the named month. It calls prepared once the session's data is loaded, which may
+// never happen.
 func (c *monthlyInvocation) run(ctx context.Context, name string, prepared func()) monthResult {
 	m, err := riskprop.LoadMonth(c.Config, name)
 	if err == nil {

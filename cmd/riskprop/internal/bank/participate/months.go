@@ -16,17 +16,17 @@ type monthResult struct {
 	err     error
 }
 
-// The systemd timer does not start monthly while an invocation is still waiting on a month, so that
-// invocation polls for other pending months itself. The interval doubles from minPollInterval to
-// maxPollInterval, which matches the restart delay of the shipped systemd units.
+// Bounds on the interval at which serveMonths polls for pending months. Polling is needed because
+// the systemd timer does not start the monthly command while it is still running. The interval
+// doubles after each poll, and the maximum matches RestartSec in riskprop-monthly.service.
 const (
 	minPollInterval = 10 * time.Second
 	maxPollInterval = 5 * time.Minute
 )
 
-// serveMonths concurrently runs the months listed by pending, until none is left running. Data
-// preparation is sequential, since each month builds on the earlier ones. It returns the last
-// result of each month, oldest first.
+// serveMonths calls run concurrently for the months listed by pending, until none is left running.
+// Each month builds on the data of earlier ones, so it starts only after the previous call to run
+// has called prepared or returned. serveMonths returns the last result of each month, oldest first.
 func serveMonths(ctx context.Context, pending func() []string,
 	run func(ctx context.Context, month string, prepared func()) monthResult,
 ) (all []monthResult) {

@@ -39,7 +39,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	p.DryRun = o.DryRun
-	// Add these fields to the UI's logger only: the node adds them to its own log lines.
+	// Add the party and session fields only to the UI's logger. Package node adds them to its own
+	// log lines.
 	u.LogWith(logger.With().Str("party", p.Config.Name).Str("session", p.Session.ID).Logger(), o.LogOptions)
 	s := newSupervisor(p, u, logger, o.Metrics)
 	s.startHeartbeat()

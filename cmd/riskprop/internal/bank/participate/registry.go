@@ -11,7 +11,8 @@ import (
 )
 
 // writeEnd records a session's outcome in node_exporter's textfile folder, because the party's own
-// metrics disappear when it exits. A failed session leaves the last-success file unchanged.
+// metrics disappear when it exits. If the session succeeded, it also records the time in a second
+// file, which later failures leave unchanged.
 func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 	if folder == "" {
 		return nil

@@ -11,7 +11,8 @@ import (
 	"riskprop/party/export"
 )
 
-// Child is the hidden command that [export.Prepare] starts.
+// Child is the hidden prepare-export command, which [export.Prepare] runs in a child process to
+// convert a bank's export.
 type Child struct{}
 
 // Run reads a conversion request from standard input and replies on standard output.
@@ -51,10 +52,12 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Message)
 	}
-	if r.Previous == "" && result.ExportedTwice { // given r.Previous, the month-on-month check raises this alarm
+	// If r.Previous is set, rely on the comparison with the previous month to detect a duplicated
+	// export.
+	if r.Previous == "" && result.ExportedTwice {
 		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}
-	totals.Alarms = nil // already in the reply; report would repeat them as warnings
+	totals.Alarms = nil // the reply has the alarms, so do not repeat them as warnings below
 	return reply, report(u, r.Out, result, false)
 }

@@ -30,7 +30,7 @@ func (l Labels) Run() error {
 }
 
 // convert copies the table to out, inserting blank lines so that rows keep their original line
-// numbers. Unused columns are left empty.
+// numbers. Columns other than the account id, label and dates are left empty.
 func (l Labels) convert(out *tabular.Writer) (warnings, problems []string) {
 	t, err := tables.Open(l.File, tables.Options{Options: tabular.Options{IsHeader: tabular.HasColumns(l.ID, l.Label)}})
 	if err != nil {

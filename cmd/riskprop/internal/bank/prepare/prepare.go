@@ -1,6 +1,6 @@
-// Package prepare implements the prepare command: its flags, its printed report, and the entry
-// point of the child process that monthly starts. Package convert does the conversion, and package
-// sniff drafts mappings.
+// Package prepare implements the prepare command: its flags, its printed report, and the hidden
+// commands that convert exports and labels in a child process. Package convert does the conversion
+// of exports, and package sniff drafts mappings.
 package prepare
 
 import (
@@ -112,8 +112,8 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	return result, nil
 }
 
-// complete adds the invitation's bank codes, time zone and currency, and the month's dates, to a
-// mapping.
+// complete fills in mapping with the date range of o.Month and the invitation's bank codes, time
+// zone, currency and exchange rates.
 func (o Options) complete(mapping *config.Map) error {
 	v, err := config.Load(o.Invitation, config.ParseInvitation)
 	if err != nil {

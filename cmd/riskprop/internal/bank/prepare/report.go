@@ -12,7 +12,7 @@ import (
 )
 
 // report prints a summary of the rows read and skipped and the folders written to dir. pooled is
-// true if the input covers all banks.
+// true if the input combines several banks' data, that is, if --bank was omitted.
 func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	span := "from " + r.FirstDay + " to " + r.LastDay
 	switch {
@@ -126,8 +126,8 @@ func reportFolders(u *ui.UI, folders []convert.Folder) {
 	u.Table(table)
 }
 
-// reportProblems returns an error summarizing p. If there are several problems, it also prints
-// p.First.
+// reportProblems returns an error summarizing p. If there are several problems, it also prints the
+// ones listed in p.First.
 func reportProblems(u *ui.UI, p *ledger.Problems) error {
 	if p.Count == 1 {
 		return fmt.Errorf("%v; nothing was written", p.First[0])

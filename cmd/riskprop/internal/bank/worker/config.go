@@ -32,8 +32,8 @@ type ConfigOptions struct {
 	ui.Format
 }
 
-// Run writes the server's configuration, certificate and credentials. It creates either all of the
-// files or none.
+// Run writes the configuration, certificates and credentials for the NATS server that connects a
+// party to its workers. It creates either all of the files or none.
 func (o ConfigOptions) Run(u *ui.UI) error {
 	address := net.JoinHostPort(o.Host, strconv.Itoa(int(o.Port)))
 	workers := config.Workers{Servers: []string{"tls://" + address}, Credentials: "worker.nk"}

@@ -19,8 +19,8 @@ import (
 )
 
 // Main implements TestMain for packages that execute riskprop. It puts the test binary on the PATH
-// under that name. It also weakens passphrase encryption for speed, unless RELEASE is set to
-// generate release fixtures.
+// as "riskprop". It also weakens passphrase encryption for speed, unless $RELEASE is set, as it is
+// when generating release fixtures.
 func Main(m *testing.M) {
 	if os.Getenv("RELEASE") == "" {
 		testbed.UseWeakEncryption()

@@ -140,7 +140,8 @@ func near(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(SameScores(scores[0], scores[1], 1e-9))
 }
 
-// SameScores checks that a and b are non-empty and equal, allowing final scores to differ by limit.
+// SameScores checks that a and b are non-empty and have the same ids and initial scores, and that
+// their final scores differ by at most limit.
 func SameScores(a, b []ledger.Score, limit float64) error {
 	if len(a) != len(b) || len(a) == 0 {
 		return fmt.Errorf("%d scores and %d", len(a), len(b))
