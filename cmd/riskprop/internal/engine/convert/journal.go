@@ -19,12 +19,12 @@ type journal struct {
 	exported   cell.Span // date range of the rows that pass the filters
 	counted    cell.Span // date range of the rows included in scoring
 	latest     string    // file and line of a row dated counted.Last
-	onlyMargin bool      // all payments fall in the margin, just outside the window
+	onlyMargin bool      // all payments are dated just outside the configured date range
 
 	totals       totals
 	leftOut      LeftOut
 	reversals    int // number of reversal rows
-	beyondMargin int // number of rows dated outside the window and its margin
+	beyondMargin int // number of rows more than window.Margin days outside the configured date range
 }
 
 func newJournal(t config.Time) *journal {
@@ -67,7 +67,7 @@ func (j *journal) countRow(row *cursor, p payment, paidOut bool) (included bool)
 	return false
 }
 
-// add adds the payment of the current row.
+// add records p, the payment parsed from the current row.
 func (j *journal) add(row *cursor, p payment) {
 	j.totals.addRow(outcomeKept, p.amount)
 	if p.flags&reverses != 0 && j.netter.reversalAt[p.booking] == "" {
@@ -76,14 +76,14 @@ func (j *journal) add(row *cursor, p payment) {
 	capacity := cap(j.payments)
 	j.payments = collect(j.payments, p)
 	if cap(j.payments) > capacity && capacity > 1<<18 {
-		// The last garbage collection saw both the old and the new slice, and set its heap goal too
-		// high.
+		// A garbage collection during the copy may have counted both the old and the new slice as
+		// live, and set its heap goal too high. Collect again to lower the goal.
 		runtime.GC()
 	}
 }
 
-// renumber updates the payments after [accountTable.place]. moved maps old account indices to new
-// ones.
+// renumber updates the payments' account indices after [accountTable.place] has merged accounts.
+// moved[i] is the new index of account i.
 func (j *journal) renumber(moved []uint32) {
 	for i := range j.payments {
 		p := &j.payments[i]
@@ -96,7 +96,8 @@ func (j *journal) renumber(moved []uint32) {
 }
 
 // net deduplicates payments that appear in both the payer's and the payee's statement, and
-// subtracts reversals from their originals. It then drops payments that cannot affect a score.
+// subtracts reversals from their originals. It then drops the reversals, fully cancelled payments,
+// self-payments and payments without a payee.
 func (j *journal) net(kinds []kind, keepWithdrawals bool) {
 	j.payments = addUp(j.payments, byPair)
 	for rest := j.payments; len(rest) > 0; {
@@ -145,8 +146,8 @@ func (j *journal) drop(outcome int, condition func(payment) bool) {
 	}
 }
 
-// period returns the date range of the daily figures. It collapses to a single day if the input has
-// only period numbers or spans more than a year.
+// period returns the date range that [Record.Daily] covers. The range is a single day if the input
+// has period numbers instead of days, or if it would exceed a year.
 func (j *journal) period() cell.Span {
 	s := j.counted
 	if !j.window.Start.IsZero() {
@@ -163,7 +164,8 @@ func (j *journal) period() cell.Span {
 
 const daysPerYear = 366
 
-// longestGap returns the longest gap between payments, or the zero Span if none exceeds a year.
+// longestGap returns the longest run of days without a payment. It returns the zero Span if no gap
+// exceeds a year or the input has no calendar dates.
 func (j *journal) longestGap() (gap cell.Span) {
 	all := j.counted
 	if j.window.Layout == "" || all.Last-all.First <= daysPerYear {
@@ -188,8 +190,9 @@ func (j *journal) longestGap() (gap cell.Span) {
 	return gap
 }
 
-// withinMargin reports whether there are payments and all lie within the window or its margin. This
-// distinguishes a bank with no payments in the period from an export of the wrong month.
+// withinMargin reports whether there are payments and none is more than c.Margin days outside the
+// configured date range. This distinguishes a month without payments from an export of the wrong
+// month. It returns false if time.start is unset.
 func (j *journal) withinMargin(c calendar) bool {
 	return !c.Start.IsZero() && len(j.payments) > 0 && !slices.ContainsFunc(j.payments, func(p payment) bool {
 		first, last := c.near(p.day)

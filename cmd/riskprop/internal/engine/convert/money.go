@@ -16,8 +16,7 @@ type money uint64
 // unit is one whole unit of the output currency.
 const unit money = 10_000
 
-// toMoney returns the absolute value of n times rate, rounded to four decimals. The result may be
-// 0.
+// toMoney returns |n| × rate, rounded to four decimal places. Tiny amounts round to 0.
 func toMoney(n tabular.Number, rate config.Rate) (money, error) {
 	const maxDigits = 19 // decimal digits that fit in a uint64; further decimals are negligible
 	whole, fraction := n.Whole, n.Fraction[:max(0, min(len(n.Fraction), 12, maxDigits-len(n.Whole)))]
@@ -58,8 +57,9 @@ func (m money) append(text []byte) []byte {
 
 func (m money) float() float64 { return float64(m) / float64(unit) }
 
-// inCents rounds a converted amount to cents, to match the other bank's booking. An amount below
-// half a cent is returned unchanged, so that the payment does not vanish.
+// inCents rounds m to whole cents, so that an amount converted from another currency can match the
+// other bank's record. An amount below half a cent is returned unchanged, so that the payment does
+// not vanish.
 func (m money) inCents() money {
 	const cent = 100
 	if rounded := (m + cent/2) / cent * cent; rounded > 0 {

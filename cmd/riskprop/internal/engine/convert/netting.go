@@ -21,7 +21,7 @@ type booking struct {
 type entryFlags uint8
 
 const (
-	debited   entryFlags = 1 << iota // entry from the payer's statement; the payee's may duplicate it
+	debited   entryFlags = 1 << iota // row from the payer's statement; the payee's statement may also list it
 	reverses                         // reversal of a payment from source to destination
 	eitherWay                        // the reversed payment may be in either direction
 	orSwapped                        // like eitherWay, but source to destination is tried first
@@ -98,8 +98,8 @@ func collect(payments []payment, p payment) []payment {
 }
 
 // nextCapacity returns the capacity to which append would grow a slice of payments. The exact value
-// matters: it determines when collect sorts the slice, and hence the order in which learnCodes
-// finds the bank codes for a warning.
+// affects the output: it determines when collect sorts the payments, and a warning lists bank codes
+// in the order in which learnCodes finds them there.
 func nextCapacity(size, needed int) int {
 	if needed > 2*size {
 		size = needed
@@ -123,7 +123,7 @@ const (
 type netter struct {
 	window     *window
 	totals     *totals
-	reversalAt map[booking]string // the file and line of each reversal
+	reversalAt map[booking]string // file and line of the first reversal row with each booking key
 
 	mirrored       float64 // total amount found in both the payer's and the payee's statement
 	unmatched      tally   // reversals that exceed the earlier payments
@@ -131,13 +131,15 @@ type netter struct {
 	bothWays       tally   // reversals that match payments in both directions equally well
 }
 
-// upTo returns the most recent bookings in pair dated on or before last, up to maxLookBack of them.
+// upTo returns the latest maxLookBack payments, or fewer, whose day is at most last. The slice pair
+// must be sorted by day.
 func upTo(pair []payment, last cell.Day) []payment {
 	end := sort.Search(len(pair), func(i int) bool { return pair[i].day > last })
 	return pair[max(0, end-maxLookBack):end]
 }
 
-// dropMirrored cancels the debits in pair that also appear as credits in the payee's statement.
+// dropMirrored cancels debits that also appear as credits in the payee's statement, so that each
+// payment is counted once. pair holds the payments between two accounts.
 func (n *netter) dropMirrored(pair []payment) {
 	isDebit := func(p payment) bool { return p.flags&debited != 0 }
 	if len(pair) == 1 || !slices.ContainsFunc(pair, isDebit) {
@@ -179,8 +181,9 @@ func (n *netter) deduct(p *payment, m money, count uint32) {
 	n.totals.move(outcomeNetted, rows, m)
 }
 
-// matchScore rates p as a candidate for the payment that r reverses, returning 0 if it cannot be.
-// The criteria, most important first, are a sufficient amount, the same kind and an equal amount.
+// matchScore rates how well p matches the reversal r. Higher is better, and 0 means that r cannot
+// reverse p. The criteria, most important first, are that p is at least as large as r, has the same
+// kind, and has exactly the same amount.
 func matchScore(r, p *payment) int {
 	if p.amount == 0 || p.flags&reverses != 0 || (p.source != r.source && r.flags&eitherWay == 0) {
 		return 0
@@ -195,8 +198,8 @@ func matchScore(r, p *payment) int {
 	return rating
 }
 
-// reverse subtracts the reversal r from its best matches in earlier. Ties go to the most recent
-// payment.
+// reverse subtracts the reversal r from the earlier payments that match it best. Ties go to the
+// most recent payment.
 func (n *netter) reverse(r *payment, earlier []payment) {
 	where, relevant := n.reversalAt[r.booking], n.window.covers(r.day)
 	for r.amount > 0 {

@@ -13,7 +13,7 @@ import (
 // network is a compact in-memory representation of the input tables. Its methods implement the
 // conversion steps that involve several components.
 type network struct {
-	mapping    *config.Map // settings shared by all tables; layouts holds the rest
+	mapping    *config.Map // settings shared by all tables; per-format settings are in layouts
 	layouts    layouts
 	banks      *bankTable
 	accounts   *accountTable
@@ -108,8 +108,8 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	}
 }
 
-// calendar returns the calendar that assigns days to periods. Without time.start, it depends on the
-// rows read.
+// calendar returns the calendar that assigns days to periods. If time.start is unset, the start of
+// period 0 may depend on the rows read so far.
 func (n *network) calendar() calendar {
 	c := calendar{&n.journal.window, n.journal.counted.First, n.journal.counted.Last}
 	switch {
@@ -196,8 +196,8 @@ func (n *network) checkSpan(p *ledger.Problems) {
 	}
 }
 
-// dropOthers removes payments that involve no chosen bank, and moves those dated outside the window
-// to the "outside" total.
+// dropOthers removes payments that involve no chosen bank. Remaining payments outside the
+// configured date range stay in the journal, but are counted under outcomeOutside.
 func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 	j := n.journal
 	before := len(j.payments)
@@ -213,7 +213,7 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 		}
 	}
 	for _, p := range j.payments {
-		if !j.window.covers(p.day) { // these payments are retained to compute the margin
+		if !j.window.covers(p.day) { // still needed for margin.csv and adjacent.csv
 			j.totals.move(outcomeOutside, p.rows, p.amount)
 		}
 	}

@@ -32,7 +32,7 @@ type folderWriter struct {
 	kinds    *kindTable
 	sums     *periodSums
 
-	withAdjacent bool // the input has payments dated outside the window
+	withAdjacent bool // write adjacent.csv; set if there are payments outside the date range
 	withLabels   bool // the mapping has a column of labels
 
 	scored atomic.Bool // an initial score above 0 was written
@@ -44,7 +44,7 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 	for i, bank := range banks {
 		name := f.banks.names[bank]
 		step := all.part(all.activity, i, len(banks))
-		_ = disk.Sweep(filepath.Join(dir, name)) // any leftover files are reported below
+		_ = disk.Sweep(filepath.Join(dir, name)) // on failure, the check below rejects the non-empty folder
 		entries, err := os.ReadDir(filepath.Join(dir, name))
 		if len(entries) > 0 || (err != nil && !errors.Is(err, os.ErrNotExist)) {
 			return fmt.Errorf("%s already exists: move it away, or choose another folder with --out",
@@ -86,8 +86,9 @@ func (w countingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// writeTable writes header followed by the rows. It calls format concurrently on subranges of [0,
-// items) and writes the results in order. If report is non-nil, it receives progress updates.
+// writeTable writes header followed by the rows. To produce the rows, it calls format concurrently
+// on subranges of [0, items) and writes the results in order. If report is non-nil, it receives
+// progress updates.
 func writeTable(to io.Writer, header []string, items int, report func(done, all int),
 	format func(w *tabular.Writer, from, to int)) error {
 	w := tabular.NewWriter(to)
@@ -130,7 +131,7 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 			l, known := f.accounts.listed[uint32(from+i)]
 			if f.mapping.Accounts.Score == "" {
 				score := 0.0
-				if m := medians[l.business]; m < 1 { // the median can be 1 if ScoreConstant is negligible
+				if m := medians[l.business]; m < 1 { // avoid dividing by 0: the median ratio can round to 1
 					score = max(0, (f.cashRatio(a)-m)/(1-m))
 				}
 				l.score = strconv.FormatFloat(score, 'f', 6, 64)
@@ -151,7 +152,8 @@ func isPositive(score string) bool {
 	return x > 0
 }
 
-// cashRatio returns the fraction of a's incoming money that is cash, damped by ScoreConstant.
+// cashRatio returns the fraction of a's incoming money that is cash. ScoreConstant is added to the
+// denominator to keep the ratio of small accounts low.
 func (f *folderWriter) cashRatio(a account) float64 {
 	return a.cash / (a.cash + a.income + f.mapping.ScoreConstant)
 }
@@ -248,8 +250,8 @@ func (f *folderWriter) formatPayments(w *tabular.Writer, bank uint32, payments [
 	}
 }
 
-// writeAdjacent writes bank's payments dated just outside the window, since a request from another
-// bank may refer to them.
+// writeAdjacent writes the bank's interbank payments dated just outside the configured date range,
+// since another bank may request information about them.
 func (f *folderWriter) writeAdjacent(to io.Writer, bank uint32) error {
 	header := []string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "count", "date"}
 	return writeTable(to, header, len(f.sums.adjacent), nil, func(w *tabular.Writer, from, to int) {
@@ -264,7 +266,7 @@ func (f *folderWriter) writeAdjacent(to io.Writer, bank uint32) error {
 	})
 }
 
-// writeLabels writes bank's accounts that are labelled as launderers.
+// writeLabels writes the ids of the given bank's accounts that are labelled as launderers.
 func (f *folderWriter) writeLabels(to io.Writer, bank uint32) error {
 	w := tabular.NewWriter(to)
 	w.Write("id", "label")

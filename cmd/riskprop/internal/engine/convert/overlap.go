@@ -17,8 +17,8 @@ type origin struct {
 	hasIDs bool
 }
 
-// addToDay adds p to the checksum of its day. The kind is omitted because systems name kinds
-// differently.
+// addToDay adds p to the checksum of its day. The checksum omits p.kind, because two source systems
+// may use different names for the same transaction type.
 func (c *duplicateChecker) addToDay(p payment) {
 	slot := 2 * uint(p.day)
 	if p.source == 0 && p.flags&notCash == 0 {

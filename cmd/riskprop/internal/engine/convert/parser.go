@@ -13,7 +13,7 @@ import (
 // parsedRow is a transaction row after parsing, before it is compared with other rows.
 type parsedRow struct {
 	payment
-	written  total // the row's contribution to the control sum
+	written  total // the row's amount as exported, for checking --control-sum
 	identity identity
 	label    tabular.Label
 	filtered bool // excluded by an "only" or "skip" filter; payment holds just the amount
@@ -37,8 +37,8 @@ type paymentParser struct {
 	parsed parsedRow
 }
 
-// parse parses the current row into p.parsed. Forked parsers also run it concurrently, so it must
-// call [cursor.abortFork] before changing shared state.
+// parse parses the current row into p.parsed. Copies of the parser (forks) run this method
+// concurrently, so it must check [cursor.abortFork] before changing shared state.
 func (p *paymentParser) parse() {
 	p.amounts.written = total{}
 	p.parsed = parsedRow{identity: p.hasher.identify(p.row)}
@@ -158,7 +158,8 @@ func (p *paymentParser) kind() uint16 {
 	}
 	k := kind{
 		name: text, suspect: p.layout.Reversals == nil && cell.IsReversal(text),
-		cashIn: p.layout.AllCash || containsValue(p.layout.CashIn, text), cashOut: containsValue(p.layout.CashOut, text),
+		cashIn:  p.layout.AllCash || containsValue(p.layout.CashIn, text),
+		cashOut: containsValue(p.layout.CashOut, text),
 	}
 	index := p.kinds.index(k)
 	p.layout.kindOf[text] = index

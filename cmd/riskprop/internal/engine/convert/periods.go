@@ -16,12 +16,13 @@ type periodSums struct {
 	gap      cell.Span // longest gap between payments, if over a year
 
 	payments []payment
-	margin   []payment // interbank payments dated near a period; payment.day holds that period's number
-	adjacent []payment // interbank payments dated just outside the window
+	margin   []payment // interbank payments dated just outside a period; payment.day holds that period's number
+	adjacent []payment // interbank payments dated just outside the configured date range
 }
 
 // assign aggregates payments and withdrawals by period, or by day if s.daily is set, dropping any
-// outside the window. It also copies interbank payments into the margins of nearby periods.
+// outside the configured date range. It also copies an interbank payment to s.margin for each other
+// period that is within s.calendar.Margin days of it.
 func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 	c := s.calendar
 	kept := s.payments[len(s.adjacent):][:0]
@@ -57,8 +58,8 @@ func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 	}
 }
 
-// trimMargin removes each margin entry whose period already contains a payment with the same
-// accounts and kind.
+// trimMargin removes an entry from s.margin if s.payments already has a payment with the same
+// period, accounts and kind.
 func (s *periodSums) trimMargin() {
 	repeated := make([]atomic.Bool, len(s.margin))
 	parallel.Each(len(s.payments), rangeSize, func(i int) {
@@ -76,9 +77,9 @@ func (s *periodSums) trimMargin() {
 	s.margin = slices.DeleteFunc(s.margin, func(p payment) bool { return p.amount == 0 })
 }
 
-// separateAdjacent moves interbank payments dated outside the window but within its margin to the
+// separateAdjacent moves interbank payments dated just outside the configured date range to the
 // front of s.payments, and sets s.adjacent to that prefix. They are needed to answer other banks'
-// requests, since s.margin has no dates and is trimmed.
+// requests. s.margin is not enough for that, since it has no dates and omits some payments.
 func (s *periodSums) separateAdjacent(bankAt []uint32, standIn map[uint32]bool) {
 	c := s.calendar
 	for i, p := range s.payments {

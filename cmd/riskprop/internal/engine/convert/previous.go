@@ -30,9 +30,11 @@ type Alarm struct {
 	Message  string  `json:"message"`
 }
 
-// reconcile computes bank's Record and compares it with last month's in the folder previous, if
-// given. If invited is set, the bank codes come from an invitation, so a bank without a code has
-// left the consortium and its missing payments raise no alarm.
+// reconcile computes the Record for bank. If previous names a folder, it compares the result with
+// last month's Record there.
+//
+// If invited is set, the members' bank codes come from an invitation. A bank that no longer has a
+// code has then left the consortium, so a change in its share of the payments raises no alarm.
 func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record, error) {
 	if previous == "" {
 		return n.measure(bank, newIndex()), nil
@@ -86,8 +88,8 @@ func readPrevious(dir string) (*Record, *index, error) {
 
 // Factors by which a figure may change between months without raising an alarm.
 const (
-	volumeFactor = 1.3 // for rows per day and the share of known accounts
-	shareFactor  = 2   // for all other figures
+	volumeFactor = 1.3 // for rows per day, and the share of accounts also seen last month
+	shareFactor  = 2   // for amounts per row, and the shares of cash and of each bank
 )
 
 // differ reports whether the larger of a and b, reduced by three standard errors, exceeds factor
@@ -100,11 +102,12 @@ func differ(a, b Figure, factor float64) bool {
 }
 
 func (r *Record) raise(name string, was, is float64, what, cause string) {
-	text := fmt.Sprintf("%s: %s, against %s last month; likely cause: %s", what, formatFigure(is), formatFigure(was), cause)
+	text := fmt.Sprintf("%s: %s, against %s last month; likely cause: %s",
+		what, formatFigure(is), formatFigure(was), cause)
 	r.Alarms = append(r.Alarms, Alarm{name, was, is, text})
 }
 
-// compare sets r.Alarms by comparing r with last month's record, before.
+// compare sets r.Alarms by comparing r with last month's record.
 func (r *Record) compare(before *Record) {
 	r.Alarms = []Alarm{}
 	check := func(name string, factor float64, what, cause string) {
@@ -124,8 +127,8 @@ func (r *Record) compare(before *Record) {
 		was, is := before.covered(), r.covered()
 		if days-is > 1.5*(float64(len(before.Daily))-was)+2+days*days/max(days, floats.Sum(before.Daily)) {
 			cause := "the export lacks a file, sheet or partition, or is of another month, or day and month are swapped"
-			// Extend the message only in this case, since rewording an alarm invalidates its
-			// earlier acceptance.
+			// Mention the month lengths only if the number of days covered has not fallen. Other
+			// alarms keep their text, because a reworded alarm would have to be accepted again.
 			if is >= was {
 				cause += fmt.Sprintf(" (this month has %d days, and last month had %d)", len(r.Daily), len(before.Daily))
 			}

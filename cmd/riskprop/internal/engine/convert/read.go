@@ -46,7 +46,8 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 // does not match the preset.
 func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
-	bankless := !row.has(columns.SourceBank) && banks.numSynthetic == 0 // also covers ListBank, which equals SourceBank
+	// This check also works for customer lists, because columns.ListBank equals columns.SourceBank.
+	bankless := !row.has(columns.SourceBank) && banks.numSynthetic == 0
 	if banks.own == "" && (bankless || l.Transactions.Account != "") {
 		remedy := "run prepare separately for each bank, with --bank"
 		if bankless && row.IsList && l.preset == "" {
@@ -147,8 +148,8 @@ func (s *scanner) scanList(ctx context.Context, list *listReader) error {
 	return context.Cause(ctx)
 }
 
-// scanPayments books the table's rows in order. Forked parsers parse ahead concurrently, and the
-// main parser p handles the rows that they cannot.
+// scanPayments parses the table's rows and passes them to b in order. Copies of p parse upcoming
+// rows concurrently, and p itself parses any row that the copies cannot handle.
 func (s *scanner) scanPayments(ctx context.Context, p *paymentParser, b *booker, serial bool) error {
 	add := func() {
 		p.parse()

@@ -23,7 +23,7 @@ type repeats struct {
 	shards  [256]repeatShard
 	pending int    // number of unchecked rows across all shards
 	mask    uint64 // a row is sampled if hash&mask == 0
-	partial bool   // some rows were hashed without their unused columns
+	partial bool   // some row hashes omit unused columns, which are not read from Parquet files
 	lines   lineCount
 }
 
@@ -52,7 +52,8 @@ func (r *repeats) add(row *cursor, id identity) {
 	}
 }
 
-// check counts the repeats among the pending rows.
+// check counts the repeats among the pending rows. It halves the sampling rate if more than
+// maxHashes hashes are stored.
 func (r *repeats) check() {
 	parallel.For(len(r.shards), func(i int) { r.shards[i].check(r.mask) })
 	r.pending = 0

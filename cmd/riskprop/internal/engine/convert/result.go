@@ -19,7 +19,7 @@ type Result struct {
 	ExportedTwice bool    // files overlap, and at least a quarter of the rows are repeats
 	Notes         []Note
 
-	Totals         []Total  // grand total, followed by one total per row outcome
+	Totals         []Total  // grand total, then one total per outcome ("kept", "netted" and so on)
 	ControlSum     *big.Rat // sum of the signed input amounts, before currency conversion
 	Sources        []Source // per-source totals; nil if the mapping defines no sources
 	SourceWarnings []string

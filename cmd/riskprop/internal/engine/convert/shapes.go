@@ -9,8 +9,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// watch makes row also decode unmapped fields that may reveal a payment's status or a shape (a
-// table structure that mappings cannot describe).
+// watch makes the cursor decode extra columns that the mapping does not use. They may reveal a
+// payment's status, or a table structure that mappings cannot describe.
 func (n *network) watch(row *cursor) {
 	if row.IsList {
 		row.Decode(row.watchCodes(columns.ListID)...)
@@ -42,8 +42,8 @@ func (c *cursor) watchCodes(accounts ...int) (fields []int) {
 	return fields
 }
 
-// examine passes the current row to the shape detector. Invalid rows are included, since an
-// unsupported table shape may have caused the error.
+// examine checks the current row for signs of a table structure that mappings cannot describe.
+// Invalid rows are checked too, since such a structure may be the reason they are invalid.
 func (b *booker) examine(r *parsedRow) {
 	row := sniff.Row{Cells: b.row.Row, File: b.row.Name, Line: b.row.Line, Filtered: r.filtered}
 	k := &b.kinds.list[r.kind]
@@ -59,8 +59,8 @@ func (b *booker) examine(r *parsedRow) {
 	b.row.shapes.Add(&row)
 }
 
-// reportShapes logs a warning and adds a caveat for each detected table shape that the mapping does
-// not dismiss.
+// reportShapes logs a warning and adds a caveat for each unsupported table structure that was
+// detected, unless the mapping lists it under "dismiss".
 func (n *network) reportShapes(log Logger) {
 	var found []sniff.Finding
 	if n.branches.found.Rows > 0 && !n.branches.misattributed {

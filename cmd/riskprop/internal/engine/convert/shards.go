@@ -2,8 +2,8 @@ package convert
 
 import "riskprop/party/parallel"
 
-// shards indexes rows by hash, using about 22 bytes per row. It is split into open-addressing
-// tables so that they can grow concurrently, with only a few being copied at a time.
+// shards indexes rows by hash, using about 22 bytes per row. It consists of 256 open-addressing
+// hash tables, so that growing it can be done in parallel and copies only a few tables at a time.
 type shards [256]shard
 
 type shard struct {
@@ -36,8 +36,8 @@ func (s *shard) find(key uint64) *version {
 	}
 }
 
-// add returns the existing version with v's key in shard, if any. Otherwise it stores and returns
-// v.
+// add inserts v into the given shard unless its key is already present. It returns the entry stored
+// under that key.
 func (x *shards) add(shard uint8, v version) version {
 	s := &x[shard]
 	if s.used >= len(s.slots)/5*4 {

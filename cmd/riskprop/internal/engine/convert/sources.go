@@ -26,14 +26,17 @@ type layout struct {
 	kindOf map[string]uint16
 	sides  [2]int // number of statement rows that are credits [0] and debits [1]
 	used   bool
-	system int             // index of the first layout with this name; layouts with one name share transaction ids
-	shapes sniff.Detectors // shape detectors; layouts with one name all use the first layout's
+	// system identifies the source system: it is the index of the first layout with the same Name.
+	// Transaction ids are deduplicated within a system.
+	system int
+	shapes sniff.Detectors // detects unsupported table structures; used only in layouts[system]
 }
 
 // layouts lists the table formats that a mapping defines.
 type layouts []*layout
 
-// layoutsIn returns the layouts defined by m. The top-level layout is also used for account tables.
+// layoutsIn returns a layout for each of m's sources, plus one for m itself if it maps transaction
+// or account columns at the top level.
 func layoutsIn(m *config.Map, presetName string) (all layouts) {
 	sources := slices.Clone(m.Sources)
 	if m.Transactions != (config.TransactionColumns{}) || m.Accounts.ID != "" {

@@ -13,7 +13,7 @@ import (
 type sourceTotal struct {
 	total
 	files    int
-	inPeriod flow // rows in the period that pass the filters, before netting
+	inPeriod flow // rows in the date range, after filtering and deduplication but before netting
 }
 
 // SourceRecord holds one source's totals in a [Record].

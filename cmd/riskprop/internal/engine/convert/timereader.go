@@ -13,7 +13,7 @@ import (
 type timeReader struct {
 	row       *cursor
 	findings  *findings
-	clock     *cell.Clock // the layout's clock; a forked reader has its own
+	clock     *cell.Clock // parses dates and times; each concurrent copy of the reader has its own
 	fileDay   cell.Day    // day used for all rows if the table has no time column
 	dateForms *[2]tally   // counts the file's dates: [0] in the mapping's layout, [1] in ISO form
 }

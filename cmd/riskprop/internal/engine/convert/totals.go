@@ -30,7 +30,7 @@ func (t *total) subtract(other total) {
 	*t = total{t.rows - other.rows, t.high - other.high - int64(borrow), low}
 }
 
-// amount returns the sum in the output currency.
+// amount returns the exact sum, scaled from ten-thousandths to currency units.
 func (t *total) amount() *big.Rat {
 	sum := new(big.Int).Lsh(big.NewInt(t.high), 64)
 	sum.Add(sum, new(big.Int).SetUint64(t.low))
@@ -41,9 +41,9 @@ func (t *total) amount() *big.Rat {
 const (
 	outcomeRead     = iota
 	outcomeKept     // contributes to the scores
-	outcomeNetted   // a reversal, a reversed payment, or a second statement's copy of a payment
+	outcomeNetted   // a reversal, a reversed payment, or a debit that is also listed as a credit
 	outcomeFiltered // excluded by the "only" or "skip" filter
-	outcomeOutside  // dated outside the period
+	outcomeOutside  // dated before time.start or after time.end
 	outcomeUnused   // cannot affect any score, such as a cash withdrawal
 	outcomeRepeated // an earlier row has the same id
 )
@@ -61,7 +61,8 @@ type totals struct {
 	source  *sourceTotal // totals for the current file's source
 }
 
-// addWritten adds an amount to a control sum.
+// addWritten adds number to t as it appears in the export, with its sign and without currency
+// conversion. It increments t.rows if number has more than four decimal places.
 func (t *total) addWritten(number tabular.Number) {
 	m, _ := toMoney(number, config.OneRate) // 0 on overflow, which shows up as a control sum mismatch
 	signed, rounded := int64(m), 0
@@ -124,9 +125,11 @@ type Record struct {
 	Money      map[string]json.Number `json:"money"` // total amount by outcome
 	Currency   string                 `json:"currency,omitempty"`
 	ControlSum json.Number            `json:"control_sum"`
-	Daily      []float64              `json:"daily"` // rows kept per day; one entry if days are unknown
-	Figures    map[string]Figure      `json:"figures"`
-	Alarms     []Alarm                `json:"alarms"` // nil without --previous
+	// Daily is the number of the bank's rows kept on each day. It has a single entry if days are
+	// unknown or span more than a year.
+	Daily   []float64         `json:"daily"`
+	Figures map[string]Figure `json:"figures"`
+	Alarms  []Alarm           `json:"alarms"` // nil without --previous
 
 	Sources map[string]SourceRecord `json:"sources,omitempty"` // set if the mapping declares sources
 	Caveats []Caveat                `json:"caveats,omitempty"`
@@ -139,7 +142,7 @@ type Written struct {
 	Money json.Number `json:"money"` // total amount, excluding withdrawals
 }
 
-// Caveat is a suspected problem of the export that would affect the result. The investigators'
+// Caveat is a suspected problem with the export that would affect the result. The investigators'
 // report shows it at the top.
 type Caveat struct {
 	Kind    string `json:"kind"`

@@ -64,7 +64,8 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	return *out
 }
 
-// reportPayerless reports whether rows without a payer were treated as income or as cash.
+// reportPayerless adds notes that say which kinds of rows without a payer were treated as income,
+// and which as cash.
 func (out *notes) reportPayerless(kinds *kindTable) {
 	var income, cash, unlisted []string
 	rows := 0
@@ -95,7 +96,8 @@ func (out *notes) reportPayerless(kinds *kindTable) {
 	}
 }
 
-// warnOfDropped warns about rows whose payer or payee was dropped by a cash rule.
+// warnOfDropped warns about rows whose payer or payee was ignored because the mapping classifies
+// them as cash deposits or withdrawals.
 func (out *notes) warnOfDropped(f *findings, preset string) {
 	for _, w := range []struct {
 		tally
@@ -115,9 +117,9 @@ func (out *notes) warnOfDropped(f *findings, preset string) {
 	}
 }
 
-// reportMargin adds a note if the export does not cover the margin (the days around the period). A
-// weekend without bookings can shorten the margin, so it warns only if one side is missing
-// entirely.
+// reportMargin adds a note if the export does not cover the c.Margin days before and after the date
+// range. A few missing days may just be a weekend, so the note is a warning only if the export has
+// no rows at all before the range, or none after it.
 func (out *notes) reportMargin(j *journal, c calendar) {
 	if c.Margin == 0 || c.Layout == "" {
 		return
@@ -141,8 +143,8 @@ func (out *notes) reportMargin(j *journal, c calendar) {
 	}
 }
 
-// warnOfPeriods warns of dates that are probably wrong: most rows are outside the window, no period
-// has a payment, or there is a gap of more than a year.
+// warnOfPeriods warns about dates that are probably wrong: most rows are well outside the
+// configured date range, no payment is inside it, or there is a gap of more than a year.
 func (out *notes) warnOfPeriods(n *network, sums *periodSums) {
 	j, c := n.journal, sums.calendar
 	if rows := j.totals.outcomes[outcomeRead].rows - j.totals.outcomes[outcomeFiltered].rows; 2*j.beyondMargin > rows {
@@ -269,8 +271,8 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited 
 			count++
 			first = cmp.Or(first, a.id)
 		} else if cell.IsDigit(c.Code[0]) || len(banks.directory.offices) == 0 {
-			// If BICs are listed, alphabetic codes need no warning: a member's code would have
-			// matched its BIC.
+			// An alphabetic code needs no warning if the mapping lists BICs: had the code belonged
+			// to a member, it would have matched the start of that member's BIC.
 			unknown[banks.names[a.bank]] = true
 		}
 	}
@@ -289,9 +291,9 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited 
 	}
 }
 
-// warnOfOddIDs warns about accounts without an IBAN if this bank otherwise uses IBANs. If
-// attributed to this bank, they may be foreign accounts whose bank was left empty. If attributed to
-// another member, they will probably not match that member's ids.
+// warnOfOddIDs warns about accounts without an IBAN if the exporting bank otherwise uses IBANs.
+// Such an account at the exporting bank may really be an external one whose bank column was empty.
+// At another member, it will probably not match the id that the member uses.
 func (out *notes) warnOfOddIDs(banks *bankTable, accounts *accountTable) {
 	ibans := 0
 	odd := tally{}
@@ -341,8 +343,8 @@ func (out *notes) warnOfBanks(banks *bankTable) {
 	}
 }
 
-// sourceWarnings returns a warning if some cash rows have no IBAN although this bank's other
-// accounts do.
+// sourceWarnings returns a warning if some cash rows have no IBAN although the exporting bank uses
+// IBANs for other accounts.
 func (n *network) sourceWarnings() []string {
 	ownIBAN := func(a account) bool { return cell.IsIBAN(a.id) && n.banks.names[a.bank] == n.banks.own }
 	rows := n.findings.cashWithoutIBAN

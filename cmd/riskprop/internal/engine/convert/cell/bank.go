@@ -31,8 +31,8 @@ type BankCode struct{ Country, Code string }
 // String joins country and code with a space, so that the result is never the name of a member.
 func (c BankCode) String() string { return c.Country + " " + c.Code }
 
-// BankCodeOf returns the bank code in a normalised id. Check digits are not verified: pseudonymised
-// IBANs rarely have valid ones.
+// BankCodeOf returns the bank code in a normalized account id, or the zero BankCode if id is not an
+// IBAN. Check digits are not verified: pseudonymized IBANs rarely have valid ones.
 func BankCodeOf(id string) BankCode {
 	if !HasIBANStart(id) {
 		return BankCode{}
@@ -44,7 +44,7 @@ func BankCodeOf(id string) BankCode {
 	}) {
 		return BankCode{}
 	}
-	if country == "IT" || country == "SM" { // a check letter comes first
+	if country == "IT" || country == "SM" { // a check letter precedes the bank code
 		start++
 	}
 	return BankCode{country, id[start : start+length]}
@@ -99,8 +99,8 @@ const (
 	NoCode // a bank name or US routing number
 )
 
-// NormalBranchCode is like [FoldBankCode], but also drops hyphens, leading zeros and the country
-// before a national code.
+// NormalBranchCode is like [FoldBankCode], but also removes hyphens, and strips the country prefix
+// and leading zeros from a national code. It returns the code and its form.
 func NormalBranchCode(text string) (string, CodeForm) {
 	code := FoldBankCode(strings.ReplaceAll(AsWhole(text), "-", ""))
 	switch {
@@ -117,7 +117,8 @@ func NormalBranchCode(text string) (string, CodeForm) {
 }
 
 // isRoutingNumber reports whether code has the nine digits and the checksum of a US routing number.
-// One account can have several, so they do not distinguish customers.
+// One account can have several routing numbers, so different numbers do not imply different
+// accounts.
 func isRoutingNumber(code string) bool {
 	if len(code) != 9 || strings.Trim(code, "0123456789") != "" {
 		return false
