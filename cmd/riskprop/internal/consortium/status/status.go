@@ -9,8 +9,8 @@
 // The remaining time is estimated from completed rounds of the same kind. Rounds of a kind that has
 // not been measured yet have no estimate.
 //
-// Before version 3, reading a propagation requires its public key, so the key generation named in
-// the session file is read from the log first.
+// Before version 3 of the session file, a propagation uses the key of a separate key generation.
+// That session is read first, because reading the propagation requires the public key.
 package status
 
 import (
@@ -93,7 +93,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	return r.showNamed(ctx, id, file)
 }
 
-// showNamed shows the session with the given id. file may be nil.
+// showNamed shows the session with the given id. The session file is optional.
 func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (err error) {
 	r.client.Consortium, err = client.ConsortiumOf(ctx, r.log, r.known, id)
 	if err != nil {
@@ -106,13 +106,16 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 		s, err = r.find(ctx, id)
 	}
 	if err != nil {
-		return cmp.Or(r.checkLag(ctx, id), err) // lagging heads can hide a session
+		// The session may appear to be missing because its heads have not reached readers yet, so
+		// report any lag first.
+		return cmp.Or(r.checkLag(ctx, id), err)
 	}
 	sessions := []string{id}
 	if s.Propagate.KeySession != "" {
 		sessions = append(sessions, s.Propagate.KeySession)
 	}
-	// A waiting month's events are not tied to an attempt, so check all sessions.
+	// While a month waits to start, relevant events can be in any of its attempts, so check the
+	// whole log for lag.
 	if r.month != nil && r.month.Phase == month.PhaseWaiting && r.Session == "" {
 		sessions = []string{client.AnySession}
 	}
@@ -160,7 +163,7 @@ func describe(file *config.Session, c *config.Consortium) (s *session.Descriptio
 }
 
 // reconcile returns the session described by file. If the members signed different terms, it warns
-// and returns those instead.
+// and returns the session as they signed it.
 func (r *run) reconcile(ctx context.Context, file *config.Session) (*session.Description, error) {
 	s, err := describe(file, r.client.Consortium)
 	if err != nil {
@@ -235,8 +238,8 @@ func (r *run) track(
 }
 
 // readKey returns the public key from the named key generation, or nil and the reason why there is
-// none. With --watch, it waits for a running key generation to end. If the session is not on the
-// log, it tries the local key share backup, which includes the public key.
+// none. With --watch, it waits for a running key generation to end. If the key generation is not on
+// the log, readKey tries the local key share backup, which includes the public key.
 func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, string, error) {
 	described, err := session.Describe(ctx, r.log, named)
 	if errors.Is(err, bus.ErrNone) {
@@ -267,9 +270,9 @@ func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, s
 	return nil, fmt.Sprintf("the key generation %s has not ended", named.ID), nil
 }
 
-// showWithoutKey shows a propagation whose key is unavailable for the given reason. Members cannot
-// send without a key, so a valid head on the log is an error: the key must come from another key
-// generation or log.
+// showWithoutKey shows a propagation whose key is unavailable for the given reason. It returns an
+// error if the propagation already has a valid head. Members cannot send without a key, so they
+// must then be using a key from another key generation or log.
 func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason string) error {
 	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(d.ID, schema.Propagate), func(record bus.Record) error {
 		if event, err := schema.Open(record.Subject, record.Data, d.Roster); err == nil {
@@ -292,7 +295,7 @@ func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason
 // ErrNoResult is returned if a session has ended without a result.
 var ErrNoResult = errors.New("the session has ended without a result")
 
-// write prints s as JSON or text.
+// write prints s as JSON or text, together with its month if one is being shown.
 func (r *run) write(s session.Status) error {
 	if r.month != nil {
 		return r.writeMonth(s)

@@ -16,11 +16,12 @@ type accountReader struct {
 	accounts *accountTable
 	branches *branchTable
 	findings *findings
-	mentions []mention // current row's accounts, saved by a parser fork for later lookup
+	mentions []mention // current row's accounts, which a parser fork (see batch.go) looks up later
 }
 
 // account returns the index of the account given by idColumn and bankColumn in the current row. If
-// the bank is blank, it is inferred from the IBAN, defaults to the exporting bank, or is synthetic.
+// the bank column is blank, the bank is inferred from the IBAN, or the account is assigned to the
+// exporting bank, a placeholder bank or a synthetic bank.
 func (r *accountReader) account(idColumn, bankColumn int) uint32 {
 	k := key{id: r.row.id(idColumn)}
 	if !r.row.blank(bankColumn) {
@@ -66,7 +67,8 @@ func (r *accountReader) accountAt(k key, column int) uint32 {
 	return m.entry.account
 }
 
-// admit records any warnings about a new account and copies its id for [accountTable.insert].
+// admit prepares a new account for [accountTable.insert]: it records any warnings about the account
+// and clones its id.
 func (r *accountReader) admit(m *mention) {
 	r.checkBank(m.key)
 	r.checkID(m.id)
@@ -86,7 +88,7 @@ func (r *accountReader) checkBank(k key) {
 	}
 }
 
-// checkID records a warning if id looks like a placeholder or a number mangled by formatting.
+// checkID records a finding if id looks like a dummy value or a number mangled by formatting.
 func (r *accountReader) checkID(id string) {
 	if cell.IsGroupedNumber(id) {
 		r.findings.groupedIDs.addValue(r.row, id)
@@ -97,7 +99,7 @@ func (r *accountReader) checkID(id string) {
 	isZero := repeated && id[0] == '0'
 	switch {
 	case isFiller, isZero, id == "-1":
-		if r.row.layout.preset == "" { // simulators number their accounts from 0
+		if r.row.layout.preset == "" { // presets read simulated data, in which 0 is a real account
 			r.findings.placeholderIDs.addValue(r.row, id)
 		}
 	case cell.AsWhole(id) != id:
@@ -147,8 +149,8 @@ func (r *accountReader) bankInColumn(column int) uint32 {
 	return r.banks.addText(text)
 }
 
-// bankWithCode returns the index of the member with bank code c, or of a placeholder bank for
-// [accountTable.place] to resolve later.
+// bankWithCode returns the index of the member with bank code c. If there is none, it returns a
+// placeholder bank, which [accountTable.place] later tries to resolve.
 func (r *accountReader) bankWithCode(c cell.BankCode) uint32 {
 	bank, there := r.banks.byCode[c]
 	if there || r.row.abortFork() {

@@ -20,9 +20,9 @@ type key struct {
 // outnumber payments.
 type account struct {
 	id           string
-	cash, income float64 // totals of own funds and of payments from other accounts
+	cash, income float64 // cash sums deposits and listed own funds; income sums other incoming payments
 	bank         uint32
-	line         uint32 // input line of the first incoming payment, for error messages
+	line         uint32 // input line of the first incoming payment, for reporting a missing score
 }
 
 // listed holds an account's values from a customer list.
@@ -46,7 +46,9 @@ type accountTable struct {
 	business map[string]int32  // index of each line of business; 0 means unknown
 	bankAt   []uint32          // each account's bank, packed for cache locality; set by freeze
 
-	_    [64]byte  // keeps list, which grows while forks read known, on a separate cache line
+	// Padding avoids false sharing: the list field is written while other goroutines read the
+	// fields above.
+	_    [64]byte
 	list []account // index 0 is reserved for "no account"
 }
 
@@ -109,9 +111,9 @@ func (t *accountTable) findPadded(padded *tally, banks *bankTable) {
 	}
 }
 
-// groupingIsConsistent reports whether ids such as 123.456.789 appear to be the banks' own
-// notation. This requires that no id is a plain number of over three digits, and that none is
-// grouped by commas, which indicate number formatting.
+// groupingIsConsistent reports whether digit grouping in ids, as in 123.456.789, appears to be the
+// banks' own notation rather than number formatting. It returns false if any id is grouped by
+// commas or is an ungrouped number of more than three digits.
 func (t *accountTable) groupingIsConsistent() bool {
 	return !slices.ContainsFunc(t.list, func(a account) bool {
 		plain := len(a.id) > 3 && strings.Trim(a.id, "0123456789") == ""
@@ -169,8 +171,8 @@ func (t *accountTable) involves(p payment, bank uint32) bool {
 		(p.source > 0 && t.bankAt[p.source] == bank)
 }
 
-// unlisted returns the number of accounts at banks that are missing from the customer lists, and
-// the index of the first. If there are no lists, count is 0.
+// unlisted counts the accounts that are at one of the given banks but in no customer list, and
+// returns the index of the first. If there are no lists, count is 0.
 func (t *accountTable) unlisted(banks []uint32) (count int, first uint32) {
 	for i, a := range t.all {
 		if _, there := t.listed[i]; there || len(t.listed) == 0 || !slices.Contains(banks, a.bank) {

@@ -23,10 +23,11 @@ type amountReader struct {
 
 	rates    map[denomination]config.Rate // exchange rate cache; read-only in parser forks
 	lastRate cachedRate                   // most recent cache entry; avoids most map lookups
-	written  total                        // current row's contribution to totals.control
+	written  total                        // current row's amounts as exported, for the control sum
 }
 
-// read returns the absolute value and sign of the amount in column.
+// read returns the absolute value of the amount in column, in the output currency, and reports
+// whether the amount is negative.
 func (r *amountReader) read(column int) (m money, negative bool) {
 	number, err := r.row.Number(r.row.Fields[column])
 	if err == nil {
@@ -148,8 +149,9 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	case rate == 0, stated == "" && base == "" && rate != config.OneRate:
 		return 0, fmt.Errorf("the amounts are in %s (set currency in the mapping to its code, "+
 			"and add its exchange rate under rates)", name)
-	// The amount is already in the output currency. A listed rate other than 1 is intended for a
-	// source that uses cents.
+	// The header or the amount itself names the output currency, so no conversion is needed. If the
+	// mapping lists a rate other than 1 for that currency, the rate is meant for a source that
+	// exports cents.
 	case stated == "" && strings.EqualFold(name, base):
 		return config.OneRate, nil
 	}

@@ -100,14 +100,14 @@ type bankTable struct {
 	mapping      *config.Map
 	directory    directory
 	own          string // bank that exported the tables; empty if they cover several banks
-	numSynthetic int    // number of synthetic banks, used when the tables name no banks
+	numSynthetic int    // number of made-up banks that accounts are spread over if the tables name no banks
 
 	names    []string                 // bank names as written to the output
 	byName   map[string]uint32        // bank index by name
 	byText   map[string]uint32        // bank index by the text in a bank column
 	byCode   map[cell.BankCode]uint32 // bank index by IBAN bank code
-	standIn  map[uint32]bool          // placeholder banks for accounts with an unlisted or missing code
-	inferred []string                 // unlisted codes inferred to belong to the exporting bank
+	standIn  map[uint32]bool          // set of placeholder banks, for accounts with an unknown bank code
+	inferred []string                 // IBAN bank codes that learnCodes attributed to the exporting bank
 }
 
 func newBankTable(m *config.Map, own string) *bankTable {
@@ -180,9 +180,9 @@ func (b *bankTable) addCode(c cell.BankCode) (bank uint32) {
 	return bank
 }
 
-// learnCodes maps each IBAN bank code to at most two banks that appear with it in the input. If no
-// row reveals a code of the exporting bank, it infers that bank's codes from the fact that every
-// payment involves one of its customers.
+// learnCodes returns, for each IBAN bank code, up to two banks that the input associates with that
+// code. If this reveals no code for the exporting bank, its codes are inferred by assuming that
+// every payment involves one of its customers.
 func (b *bankTable) learnCodes(accounts []account, payments []payment) map[cell.BankCode][]uint32 {
 	learned, ownKnown := make(map[cell.BankCode][]uint32), b.own == ""
 	for _, a := range accounts[1:] {
@@ -219,8 +219,8 @@ func (b *bankTable) otherNames() string {
 	return ledger.QuoteAll(slices.DeleteFunc(slices.Clone(b.names), func(name string) bool { return name == b.own }))
 }
 
-// largest returns up to count banks with the most accounts. For a single bank's export, it returns
-// only that bank.
+// largest returns the count banks with the most accounts, or fewer if there are not that many. It
+// ignores placeholder banks. For a single bank's export, it returns only that bank.
 func (b *bankTable) largest(count int, accounts *accountTable) []uint32 {
 	if b.own != "" {
 		return []uint32{b.index(b.own)}

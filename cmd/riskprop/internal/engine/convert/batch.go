@@ -21,8 +21,8 @@ import (
 // booked. Therefore paymentParser.parse must not read anything that booker.bookDraft writes. That
 // includes the account index, so forks look up accounts in a second pass, while booking is paused.
 
-// Batch sizes in bytes. Batches start small because many early rows introduce a bank or payment
-// kind and must be parsed twice.
+// Batch sizes in bytes. Batches start small because many early rows introduce a new bank or payment
+// kind, so the main parser has to parse them again.
 const (
 	firstBatch = 1 << 12
 	maxBatch   = 1 << 19
@@ -39,8 +39,9 @@ type rowDraft struct {
 	mentions []mention // accounts to resolve; see firstMention
 }
 
-// firstMention is a placeholder account index that refers to a draft's mentions[0]. firstMention+1
-// refers to mentions[1]; a row names at most two accounts.
+// A fork does not know account indices while it parses, so it uses placeholders: firstMention
+// refers to the row's mentions[0], and firstMention+1 to mentions[1]. A row names at most two
+// accounts.
 const firstMention = 1<<32 - 2
 
 // piece is a block of whole lines parsed by one fork, with a draft for each accepted line.
@@ -59,7 +60,7 @@ type piece struct {
 type batch struct {
 	row      *cursor
 	parser   *paymentParser      // main parser, from which forks are copied
-	prefetch func(*piece) uint32 // called before a piece's drafts are yielded
+	prefetch func(*piece) uint32 // warms the CPU cache before a piece's drafts are yielded
 	serial   bool                // disables concurrent parsing
 
 	forks  sync.Pool
@@ -139,8 +140,8 @@ func (b *batch) yieldRest(yield func(*rowDraft) bool) (more bool) {
 	return more
 }
 
-// fill parses the next batch of unread text into drafts. It runs the callback meanwhile
-// concurrently with parsing, and waits for it before looking up accounts.
+// fill parses the next batch of unread text into drafts. The callback runs concurrently with
+// parsing, and fill waits for it to return before looking up accounts.
 func (b *batch) fill(meanwhile func()) {
 	unread, line := b.row.Unread()
 	b.pieces, b.spare = b.spare[:0], b.pieces
@@ -217,9 +218,9 @@ func (r *accountReader) lookUpAll(p piece) piece {
 	return p
 }
 
-// lookUp resolves d's existing accounts. It runs in a fork, and returns false if a new account
-// triggers a warning: the warning must be counted only for the account's first row, which a fork
-// cannot identify.
+// lookUp finds the indices of d's accounts that already exist. It runs in a fork. If a new account
+// triggers a warning, lookUp returns false to leave the row to the main parser: the warning must be
+// counted only for the account's first row, which a fork cannot identify.
 func (r *accountReader) lookUp(d *rowDraft) bool {
 	r.row.failed = false
 	r.row.counters = r.row.counters[:0]
@@ -232,8 +233,8 @@ func (r *accountReader) lookUp(d *rowDraft) bool {
 			known = false
 			r.admit(m)
 		}
-		// If the branch differs from the stored one, keep the mentions so that the booker records
-		// it.
+		// If the account's branch differs from the stored one, leave d unresolved so that bookDraft
+		// records the branch.
 		known = known && (m.entry.branch == 0 || m.entry.branch == found.branch)
 	}
 	if known {
@@ -287,8 +288,9 @@ func (p *paymentParser) fork() *paymentParser {
 	return f
 }
 
-// abortFork must be called before parsing modifies shared state. In a fork, it returns true and
-// marks the row as failed so that the main parser rereads it.
+// abortFork must be called before parsing modifies shared state. In a fork, it marks the row as
+// failed, so that the main parser rereads it, and returns true. The caller must then skip the
+// modification.
 func (c *cursor) abortFork() bool {
 	c.failed = c.failed || c.forked
 	return c.forked

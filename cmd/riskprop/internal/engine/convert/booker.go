@@ -45,10 +45,11 @@ func (b *booker) book(r *parsedRow) {
 		return
 	}
 	b.checker.addToDay(p)
-	b.journal.add(b.row, p) // keep payments outside the window too, since a reversal may match them
+	b.journal.add(b.row, p) // even if outside the date range, since a reversal may match it
 }
 
-// recordIncluded records the kind and payee of an included payment for later diagnostics.
+// recordIncluded updates the diagnostics for the kind and payee of p, a payment that is included in
+// scoring.
 func (b *booker) recordIncluded(p payment) {
 	if b.kinds.list[p.kind].suspect {
 		b.findings.unmarkedReversals.add(b.row)
@@ -73,7 +74,7 @@ func (b *booker) bookDraft(d *rowDraft) {
 	}
 	for i := range d.mentions {
 		m := &d.mentions[i]
-		if m.entry.account == 0 { // an earlier row of the batch may have added it
+		if m.entry.account == 0 { // an earlier row of the batch may have added the account
 			m.entry.account = b.accounts.known.find(m.entry).account
 		}
 		if m.entry.account == 0 {
@@ -83,7 +84,8 @@ func (b *booker) bookDraft(d *rowDraft) {
 	}
 	d.resolve()
 	if !d.filtered && b.row.has(columns.Time) && b.times.clock.MayBeMidnight() {
-		// Reread the time so that the layout's clock records it. The fork has already validated it.
+		// The fork used its own clock, so reread the time with the main parser's clock, which must
+		// see it for [cell.Clock.AtMidnight]. The fork has already validated the time.
 		_, _, _ = b.times.read()
 	}
 	b.examine(&d.parsedRow)

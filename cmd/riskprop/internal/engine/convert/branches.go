@@ -16,19 +16,20 @@ import (
 // accounts are merged, because accounts are identified only by member and number.
 type branchTable struct {
 	banks  *bankTable
-	listed map[memberForm]int // number of codes in the mapping, per member and form
+	listed map[memberForm]int // number of mapped codes per member and form, such as BIC or national code
 	byText map[branchText]branch
 	byCode map[string]branch // branch by normalized code
 	codes  []branchCode      // indexed by branch
 	found  sniff.Finding
 
 	// misattributed is set if a statement's own account appears with another member's code. The
-	// code column must then describe the counterparty, so the result in found is unreliable.
+	// code column must then describe the counterparty, so the detected conflicts are unreliable and
+	// are not reported.
 	misattributed bool
 }
 
-// branch is an index into branchTable.codes, or 0 for a value that cannot distinguish a member's
-// accounts.
+// branch identifies a branch code by its index in branchTable.codes. Zero means that there is no
+// code that could tell a member's branches apart.
 type branch uint16
 
 // branchCode is a branch code as first spelled in the input.
@@ -43,7 +44,8 @@ type memberForm struct {
 	form   cell.CodeForm
 }
 
-// branchText is the value of a [sniff.CodeField], with details of the account it describes.
+// branchText is the text of a cell that may hold a branch code, with details of the account that it
+// describes.
 type branchText struct {
 	text    string
 	bank    uint32
@@ -76,7 +78,7 @@ func (t *branchTable) distinguishes(b branchText, form cell.CodeForm) bool {
 	return several && t.banks.directory.byText(t.banks.stripped(b.text)) == name
 }
 
-// add resolves a new value to its branch index and caches the result.
+// add resolves b to a branch index and caches the result.
 func (t *branchTable) add(b branchText) (index branch) {
 	b.text = strings.Clone(b.text)
 	if member := t.banks.directory.byText(t.banks.stripped(b.text)); b.holder && member != "" && member != t.banks.own {
@@ -93,8 +95,9 @@ func (t *branchTable) add(b branchText) (index branch) {
 	return index
 }
 
-// record compares m's branch with the one stored in known and records any conflict. If the codes
-// have different forms, it keeps the more specific one.
+// record compares m's branch code with the code stored for that account, and records a conflict if
+// they differ. Codes of different forms, such as a BIC and a sort code, do not conflict; the more
+// specific one is stored.
 func (t *branchTable) record(row *cursor, m *mention, known *index) {
 	if m.entry.branch == 0 {
 		return

@@ -15,7 +15,7 @@ import (
 // window is the range of days to include, with the mapping's period settings.
 type window struct {
 	config.Time
-	start, end cell.Day // inclusive bounds from Time; the int32 limits if unset
+	start, end cell.Day // Time.Start and Time.End as days, inclusive; the int32 limits if unset
 }
 
 func newWindow(t config.Time) window {
@@ -108,11 +108,11 @@ func (c calendar) near(d cell.Day) (first, last int) {
 type placement struct {
 	day         cell.Day
 	set         bool
-	period      int // period containing day, or -1 if outside the window
-	first, last int // range of periods within the margin; see calendar.near
+	period      int // period containing day, or -1 if day is outside the date range
+	first, last int // range of periods within the mapping's Margin days of day
 }
 
-// placements is a cache indexed by day modulo 512.
+// placements caches the placement of each day, indexed by day modulo 512.
 type placements [512]placement
 
 func (cache *placements) of(c calendar, d cell.Day) *placement {

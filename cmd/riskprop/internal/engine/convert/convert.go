@@ -1,6 +1,6 @@
 // Package convert turns a bank's exported tables, or a public data set, into the folders that a
-// party reads. Only this package and its subpackages handle layouts other than those of package
-// ledger.
+// party reads. Support for input layouts that package ledger cannot read is confined to this
+// package and its subpackages.
 //
 // # Steps
 //
@@ -31,13 +31,13 @@
 //	cash / (cash + income + constant)
 //
 // The constant, 1000 unless the mapping overrides it, keeps the scores of small accounts low. If
-// the customer list gives a line of business, the fraction x is compared with that line's median m:
-// the score is (x-m)/(1-m), or 0 if x is below m.
+// the customer list gives a line of business, the fraction x is compared with the median m of the
+// bank's accounts in that business: the score is (x-m)/(1-m), or 0 if x is below m.
 //
 // # Problems
 //
-// Up to 10,000 problems are counted, and the first 20 are shown. If there are any, nothing is
-// written. Files are read row by row, and a row is limited to one megabyte.
+// Reading stops after 10,000 problems in the input, and the first 20 are shown. If there are any,
+// nothing is written. Files are read row by row, and a row is limited to one megabyte.
 package convert
 
 import (
@@ -55,7 +55,7 @@ type Job struct {
 	Files    []string // paths of transaction tables and customer lists
 	Mapping  *config.Map
 	Preset   string // the name of the mapping, if it is built in
-	Invited  bool   // Mapping includes bank codes from an invitation
+	Invited  bool   // Mapping has the bank codes and date range from an invitation
 	Bank     string // bank that exported the tables; empty if they cover several banks
 	Banks    int    // maximum number of banks to write if Bank is empty; at least 1
 	Out      string // output folder, with one subfolder per bank

@@ -51,7 +51,7 @@ func newCurrencies(m *config.Map) *currencies {
 	for name, rate := range m.Rates {
 		name = config.FoldValue(name)
 		if other, twice := rates[name]; twice && other != rate {
-			rate = 0 // names collide after folding, so require the exact spelling
+			rate = 0 // two spellings have different rates, so require an exact match
 		}
 		rates[name] = rate
 	}

@@ -26,7 +26,7 @@ type cursor struct {
 	layout *layout
 	status []int           // fields that may hold a payment status
 	used   []int           // fields that are mapped or inspected for warnings
-	blanks map[string]bool // cached results of the blank method
+	blanks map[string]bool // cached results of [cursor.blank], by cell text
 
 	// Set by network.watch.
 	shapes *sniff.Detector
@@ -90,8 +90,8 @@ func withRemedy(err error) error {
 	return err
 }
 
-// begin prepares a new row by resetting c.failed and clearing NULL cells and unused partition
-// columns.
+// begin prepares to parse a new row. It resets c.failed, and clears NULL cells and unused partition
+// columns (columns derived from key=value folders in the file's path).
 func (c *cursor) begin() {
 	c.failed = false
 	// An unused partition column, such as a load date, would make duplicate rows look different.
@@ -122,8 +122,9 @@ func (c *cursor) text(column int) string {
 	return c.Row[c.Fields[column]]
 }
 
-// blank reports whether column is empty or holds a placeholder such as N/A. A failed spreadsheet
-// lookup is not blank, because it means that a real value was lost.
+// blank reports whether column is empty or holds a placeholder such as N/A. A spreadsheet error
+// such as #REF! means that a real value was lost, so it is blank only if the mapping lists it as a
+// missing value.
 func (c *cursor) blank(column int) bool {
 	text := c.text(column)
 	if containsValue(c.layout.Missing, text) {
@@ -152,7 +153,8 @@ func (c *cursor) fail(column int, why string) {
 		c.Name, c.Line, c.Names[column], why, ledger.Quote(c.text(column)))
 }
 
-// clean returns the value of a column, and records a problem if a ledger file could not hold it.
+// clean returns the value of column. It records a problem if the value is too long, is invalid
+// UTF-8 or contains control characters.
 func (c *cursor) clean(column int) string {
 	text := c.text(column)
 	switch {

@@ -72,7 +72,8 @@ func (r *listReader) add() {
 	r.accounts.listed[i] = l
 }
 
-// check rejects a customer list that is clearly a transaction table, and warns if it might be one.
+// check records a problem if the table read as a customer list clearly holds transactions, and
+// warns if it might. Files that the mapping names in accounts.files are exempt.
 func (r *listReader) check(log Logger, hasSources bool) {
 	signs, found := r.sample.PaymentSigns(r.row.Fields)
 	if !found || r.row.Patterns != nil {
@@ -83,7 +84,9 @@ func (r *listReader) check(log Logger, hasSources bool) {
 		"if it is a customer list, add it to accounts.files",
 		r.row.Name, ledger.QuoteAll([]string{signs.Date, signs.Amount}))
 	sure := signs.Clear && !r.row.has(columns.ListScore) && !r.row.has(columns.ListFunds)
-	if !hasSources { // for compatibility, a mapping without sources still accepts a list of loans
+	// For compatibility, a mapping without a sources section must accept lists with dates and
+	// amounts, such as a list of loans.
+	if !hasSources {
 		sure = sure && signs.NamedAsCash
 	}
 	if sure || (r.repeatsAccount && !signs.NamedAsList) {

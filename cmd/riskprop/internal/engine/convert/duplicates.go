@@ -9,7 +9,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// duplicates holds hashes of the rows and days of all files, to detect data that was exported
+// duplicates holds row hashes and daily checksums from all files, to detect data that was exported
 // twice.
 type duplicates struct {
 	versions versions           // rows with a transaction id
@@ -28,7 +28,7 @@ func newDuplicates() *duplicates {
 	}
 }
 
-// finish counts the identical rows after the last file, and frees the hashes.
+// finish counts the identical rows and frees the row hashes. It is called after the last file.
 func (d *duplicates) finish() {
 	d.versions = versions{}
 	d.identical = d.repeats.finish()
@@ -36,7 +36,7 @@ func (d *duplicates) finish() {
 
 // version is a compact record of a row that has a transaction id.
 type version struct {
-	key     uint64 // hash of the id and the source system, with the leg in the lowest bits
+	key     uint64 // hash of the id and the source system; legBits hold the row's debit, reversal and filter flags
 	content uint32 // a hash of the payment
 	line    uint32 // line number across all files, or 0 if the slot is free
 }
@@ -92,11 +92,12 @@ func (h *rowHasher) identify(row *cursor) identity {
 	}
 	h.joined = joined
 	hash := maphash.Bytes(h.rowSeed, joined)
-	// Choose the shard from bits that repeats uses for neither slot selection nor sampling.
+	// Take the shard from the middle bits, because the repeats type uses the low bits for sampling
+	// and the high bits to select a slot.
 	return identity{hash: hash, shard: uint8(hash >> 24)}
 }
 
-// duplicateChecker compares the rows and days of one file with all earlier ones.
+// duplicateChecker checks one file's rows and daily checksums against those already seen.
 type duplicateChecker struct {
 	row     *cursor
 	layouts layouts
@@ -104,9 +105,10 @@ type duplicateChecker struct {
 	sums    daySums
 }
 
-// addVersion records the current row. It returns the row's version and the first version with the
-// same id and leg. It also counts two suspicious cases: another source has the same payment under
-// this id, or the id occurs in both filtered and unfiltered rows.
+// addVersion records the current row under its transaction id and leg (see bookedLegs). It returns
+// the new record and the first record with that key, which are equal if the key is new. It also
+// counts two suspicious cases: another source has the same payment under this id, or the id occurs
+// in both filtered and unfiltered rows.
 func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (v, first version) {
 	x := &c.seen.versions
 	line := uint64(x.lines.of(c.row))
@@ -146,8 +148,9 @@ func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (
 	return v, first
 }
 
-// isRepeat records r and reports whether an earlier row has the same transaction id and leg. It
-// adds a problem if their contents differ.
+// isRepeat records r and reports whether an earlier row from the same source system has the same
+// transaction id, direction and reversal flag. It records a problem if the two rows' payments or
+// labels differ.
 func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 	if !r.identity.hasID {
 		if c.row.has(columns.ID) {

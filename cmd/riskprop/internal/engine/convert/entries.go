@@ -7,7 +7,8 @@ import (
 )
 
 // entry returns the current row's amount and flags. For a reversal, the debited flag describes the
-// original payment. marked indicates that the row matches one of the mapping's reversal conditions.
+// original payment. The marked argument says whether the row matches one of the mapping's reversal
+// conditions.
 func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 	meaning := p.layout.Negative
 	hasDeposits := p.layout.AllCash || len(p.layout.CashIn) > 0
@@ -55,9 +56,10 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 	return m, f
 }
 
-// entryByParties is like entry, for a statement without a direction column. It infers the direction
-// from, in order of preference, the kind (cash deposit or withdrawal), whether the account holder
-// is payer or payee, and the sign.
+// entryByParties is like entry, for a statement with payer and payee columns but no direction
+// column. For a cash deposit or withdrawal, the kind gives the direction. Otherwise the direction
+// depends on whether the account holder is the payer or the payee or, if that is unclear, on the
+// sign.
 func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 	m, negative := p.amounts.read(columns.Amount)
 	minusIsDebit := negative && p.layout.Negative != config.NegativeReversal
@@ -103,8 +105,9 @@ func (p *paymentParser) debitOrCredit() (m money, f entryFlags, negative bool) {
 }
 
 // isReversedBySign reports whether the sign of a debit or credit marks it as a reversal. Some banks
-// write all debits as negative, so unless the mapping defines the minus sign, negative credits and
-// mixed-sign debits are rejected as ambiguous.
+// write all debits as negative, so it returns false unless the mapping defines the meaning of a
+// minus sign. Without that definition, a file with negative credits or with debits of both signs is
+// rejected as ambiguous.
 func (p *paymentParser) isReversedBySign(f entryFlags, negative bool) bool {
 	side := f & debited
 	if meaning := p.layout.Negative; meaning != "" {

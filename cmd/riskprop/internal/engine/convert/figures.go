@@ -23,8 +23,8 @@ const (
 	moneyOut   = "money_out"
 	cashShare  = "cash"
 	bankShare  = "bank:"              // a prefix, followed by the member's name
-	recurring  = "recurring_accounts" // accounts with several rows, which should reappear next month
-	knownShare = "known_accounts"     // accounts that also appear in last month's folder
+	recurring  = "recurring_accounts" // share of accounts with several rows, which should reappear next month
+	knownShare = "known_accounts"     // share of accounts that also appear in last month's folder
 )
 
 // flow accumulates a bank's incoming or outgoing payments.
@@ -37,12 +37,13 @@ func (f *flow) add(p payment) {
 	f.squares += m * m
 }
 
-// weight returns Kish's effective sample size, with a lower bound. Without the bound, a few huge
-// payments could suppress every alarm, even for amounts exported in cents instead of euros.
+// weight returns Kish's effective sample size, raised to at least 11 and then capped at the number
+// of rows. Without the lower bound, a few huge payments could make the weight too small to trigger
+// an alarm, even for amounts exported in cents instead of euros.
 func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(1, f.squares))) }
 
-// measure computes the totals and figures of bank. known holds last month's accounts. It must be
-// called before sumByPeriod, which empties the journal.
+// measure computes the totals and figures of bank, given an index of last month's accounts. It must
+// be called before sumByPeriod, which empties the journal.
 func (n *network) measure(bank uint32, known *index) *Record {
 	r, period := n.journal.totals.record(), n.journal.period()
 	r.Currency = n.currencies.result()

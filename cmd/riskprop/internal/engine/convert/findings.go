@@ -27,7 +27,8 @@ type tally struct {
 
 // add counts the current row, and reports whether it is the first.
 func (c *tally) add(row *cursor) bool {
-	first := c.first == "" && !row.abortFork() // a forked parser must not read the shared count
+	// Test c.first rather than c.count, which the booker may be updating while a parser fork runs.
+	first := c.first == "" && !row.abortFork()
 	if first {
 		c.first = row.place()
 	}

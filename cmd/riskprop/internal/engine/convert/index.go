@@ -3,9 +3,9 @@ package convert
 import "hash/maphash"
 
 // index is an open-addressing hash table of accounts. With millions of accounts, cache misses
-// dominate lookups: this table incurs one, whereas a map with string keys incurs several. Keys are
-// stored as randomly seeded 80-bit hashes, so the chance of a collision among 100 million keys is
-// 4e-9.
+// dominate the cost of a lookup: this table typically incurs one, whereas a map with string keys
+// incurs several. Keys are stored as randomly seeded 80-bit hashes, so the chance of a collision
+// among 100 million keys is 4e-9.
 type index struct {
 	seeds [2]maphash.Seed
 	slots []slot // the length is a power of two
