@@ -30,10 +30,12 @@ func (e *Exports) Rehash(month store.Month) []export.File {
 	return files
 }
 
-// HashAtStart performs the hashing required once per invocation. It rehashes the current month's
-// export, but skips a finished month (except in a dry run) to keep scheduled invocations cheap. It
-// also hashes exports prepared by an earlier release, while their modification times still identify
-// them.
+// HashAtStart hashes exports at the start of an invocation. It rehashes the current month's export
+// if that month has been prepared. Outside a dry run, it skips this for a finished month, to keep
+// scheduled invocations cheap.
+//
+// Earlier releases saved no hashes and identified files by modification time. Outside a dry run,
+// HashAtStart also hashes the exports that they prepared, before those times can change.
 func (e *Exports) HashAtStart(current store.Month) {
 	months, _ := e.config.Store().Months() // read errors here resurface when a month is used
 	for _, month := range months {
@@ -85,8 +87,9 @@ func (e *Exports) backdate(month store.Month, files []export.File, reread bool) 
 	return files
 }
 
-// withContent returns last updated with the file's current size, time and hash. New content gets a
-// timestamp distinct from those of earlier versions, because digests identify content by timestamp.
+// withContent returns a copy of the record last, updated with file's size and time and the given
+// hash. Digests identify a file's content by its timestamp, so new content gets a timestamp that no
+// earlier version has.
 func withContent(last store.ExportFile, file export.File, hash string) store.ExportFile {
 	next := store.ExportFile{Size: file.Size, Time: file.ModTime.UnixNano(), Hash: hash}
 	first := next.Time

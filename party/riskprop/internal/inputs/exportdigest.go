@@ -33,7 +33,8 @@ type Exports struct {
 	unsaved map[store.Month]map[string]store.ExportFile
 }
 
-// NewExports returns the exports of a bank. A dry run records their hashes only in memory.
+// NewExports returns an Exports for the bank configured by c. If dryRun is set, new file hashes are
+// kept only in memory.
 func NewExports(c *config.Party, dryRun bool, n *notify.Notifier) *Exports {
 	return &Exports{config: c, dryRun: dryRun, notifier: n, unsaved: make(map[store.Month]map[string]store.ExportFile)}
 }
@@ -105,8 +106,8 @@ func listingDigest(mapping *config.Map, files []export.File) string {
 }
 
 // withMarkers lists the export in dir as release 0.3.0 did, including marker files such as
-// _SUCCESS. It returns nil if any file in tables is not listed, since the digest would miss changes
-// to it.
+// _SUCCESS. It returns nil if the listing omits any of the data files in tables, since a digest of
+// the listing would miss changes to that file.
 func withMarkers(dir string, tables []export.File) (files []export.File) {
 	root := os.DirFS(dir)
 	missed := make(map[string]bool)
@@ -145,9 +146,9 @@ func (e *Exports) contentDigest(month store.Month, dataDir string, record step.R
 	return digest, err == nil && !slices.ContainsFunc(files, newer)
 }
 
-// changed reports whether an export differs from an earlier listing or digest. It compares the real
-// modification times, since a file that was overwritten with the same bytes may have been read
-// while it was incomplete.
+// changed reports whether month's export no longer matches listed or digest, which the caller
+// obtained earlier. Even overwriting a file with the same bytes is a change, since the file may
+// have been read while it was incomplete.
 func (e *Exports) changed(month store.Month, listed []export.File, digest string) bool {
 	files, _ := export.List(e.dir(month)) // a failed listing makes the export appear changed
 	present, _ := e.Digest(month)

@@ -14,11 +14,14 @@ import (
 	"riskprop/party/riskprop/internal/datadir"
 )
 
-// baseline returns the data folder of the latest usable month before month, or "" if there is none.
+// baseline returns the data folder with which month's export is compared: the folder of the latest
+// usable month in month.History(), or "" if there is none.
 func (b *Builder) baseline(ctx context.Context, month store.Month) (string, error) {
 	for _, earlier := range month.History() {
 		dir, err := b.earlierFolder(ctx, earlier)
-		if err != nil && month != b.Month && ctx.Err() == nil { // an old export format must not block b.Month
+		// When preparing an earlier month, skip a baseline that fails, so that an old export format
+		// cannot block b.Month.
+		if err != nil && month != b.Month && ctx.Err() == nil {
 			b.Notifier.WarnOnce("%v; skipping the comparison with that month", err)
 		} else if err != nil || dir != "" {
 			return dir, err
@@ -28,7 +31,7 @@ func (b *Builder) baseline(ctx context.Context, month store.Month) (string, erro
 }
 
 // earlierFolder brings an earlier month's data folder up to date and returns its path. It returns
-// "" if the month has no data or has unaccepted alarms.
+// "" if the month has no data, or if its export raised alarms that the user has not accepted.
 func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string, error) {
 	for {
 		next, err := b.earlierStep(month)
@@ -66,18 +69,21 @@ func lockBackoff(ctx context.Context) error {
 	}
 }
 
-// earlierStep returns the next step for an earlier month.
+// earlierStep decides whether an earlier month's data can be used as they are, must be prepared
+// first, or must be skipped.
 func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 	if err := datadir.CheckKept(b.Config, month); errors.Is(err, datadir.ErrForgotten) {
 		return step.Step{Kind: step.NoExport}, nil
 	}
 	record, err := b.Folders.Record(month)
-	if err != nil || (!record.Exists() && store.Exists(b.Folders.Dir(month))) { // not created by riskprop monthly
+	// A folder without a record was not created by "riskprop monthly", and is used as it is.
+	if err != nil || (!record.Exists() && store.Exists(b.Folders.Dir(month))) {
 		return step.Step{Kind: step.Usable}, err
 	}
-	record.Alarms = record.Alarms.OfKind(alarm.Export) // lost labels do not make an earlier export unusable
+	record.Alarms = record.Alarms.OfKind(alarm.Export) // alarms about labels do not make the export unusable
 	s := step.Snapshot{Mode: step.History, Record: record}
-	// Rebuild a month only if it is within the history window and no session has used its data.
+	// Rebuild a month only if no session has used its data and it is at most store.HistoryMonths
+	// before b.Month.
 	if record.Session == "" && slices.Contains(b.Month.History(), month) {
 		s.Inputs.Export, err = b.Exports.earlierDigest(month)
 	}
@@ -94,7 +100,8 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 	return step.Step{}, err
 }
 
-// rejectedExportError indicates that the child process read an export and rejected it.
+// rejectedExportError indicates that the child process that converts exports ran, but rejected its
+// input.
 type rejectedExportError struct{ error }
 
 func (r rejectedExportError) Unwrap() error { return r.error }

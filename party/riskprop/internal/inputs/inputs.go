@@ -53,7 +53,7 @@ type Reader struct {
 	uploadErr error
 }
 
-// NewReader returns a reader that takes the outcomes from labels.
+// NewReader returns a Reader that obtains investigation outcomes from the given labels reader.
 func NewReader(o Options, labels *outcomes.Reader) *Reader {
 	return &Reader{Options: o, labels: labels}
 }
@@ -65,8 +65,8 @@ func (r *Reader) Training() Training { return r.training }
 // Upload returns an error naming a file that was still being uploaded at the last Read, or nil.
 func (r *Reader) Upload() error { return r.uploadErr }
 
-// Read returns the digests of the month's inputs. current is the month's stored record; if neither
-// it nor an export exists, Read skips the training digest.
+// Read returns the digests of the month's inputs, given its stored record. If the month has neither
+// a record nor an export, in.Training is left empty.
 func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	r.uploadErr = nil
 	settings := r.Config.Monthly

@@ -33,7 +33,8 @@ type scorer struct {
 	earlierFolder func(context.Context, store.Month) (string, error)
 }
 
-// alarms returns an alarm if training is enabled and the number of reports has fallen sharply.
+// alarms returns an alarm if training is enabled and the number of reported accounts has fallen
+// sharply.
 func (s *scorer) alarms() alarm.List {
 	if fall := s.training.outcomes.Fall; s.Config.Monthly.Learn && fall != nil {
 		return alarm.List{*fall}
@@ -87,7 +88,9 @@ func (s *scorer) score(ctx context.Context, dir string, record *step.Record) err
 	return err
 }
 
-// writeScores writes accounts.csv and, if there is a model, reasons.csv.
+// writeScores writes accounts.csv and reasons.csv to dir. If there is no model, reasons is nil;
+// accounts.csv is then replaced only if mean_score is set, and the original is saved as
+// store.UnscaledFile.
 func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 	mean := s.Terms.Session.MeanScore
 	if reasons == nil && mean == 0 {
@@ -108,8 +111,8 @@ func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 	return out.Write(disk.File{Path: config.AccountsFile, Data: accounts})
 }
 
-// learn trains a model and scores the current month. It stores the number of training reports per
-// month in record.
+// learn trains a model and scores the current month's accounts. It sets record.Trained to the
+// number of reports from each month that were used for training.
 func (s *scorer) learn(ctx context.Context, current learn.Month, record *step.Record) (_ *learn.Scoring, err error) {
 	pipeline := learn.Pipeline{Seed: 1, Fallback: true, // same seed as riskprop learn uses by default
 		HideReports: s.Config.Monthly.HideReports, MeanScore: s.Terms.Session.MeanScore}
@@ -186,10 +189,10 @@ func (s *scorer) warnOfUnusedWords() {
 	}
 }
 
-// addLabels sets m's labels and assigns a month to each undated report. It uses the month of the
+// addLabels sets m's labels and assigns a month to each undated report. It chooses the month of the
 // latest run before the report first appeared, since that run's alerts were then under
-// investigation, or the current month if there was no run. A month that ended with only a local
-// report is treated as a run.
+// investigation. If there was no run, it chooses the current month. A month that ended with results
+// from the bank's own data alone is treated as having a run.
 func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	journal := s.training.outcomes.Journal
 	m.Labels = journal.Select(m.Ledger, func(id string, reports []ledger.Event, _ ledger.Event) bool {
@@ -300,7 +303,9 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 			record.Trained[string(name)] = history.ByMonth[i]
 		}
 	}
-	for _, dates := range current.Labels.Reports { // history.Unplaced already counts the unused ones
+	// Count the reports not used for training: the ones never passed to NewHistory, plus the ones
+	// that it could not assign to a month.
+	for _, dates := range current.Labels.Reports {
 		unplaced -= len(dates)
 	}
 	unplaced += history.Unplaced
@@ -312,8 +317,8 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 	return history, nil
 }
 
-// addFormerAccounts extends reports with the report dates of accounts that appear in the earlier
-// month but not in the current one.
+// addFormerAccounts adds to the reports map the dates of reported accounts that appear in the
+// earlier month but not in the current one.
 func (s *scorer) addFormerAccounts(reports map[string][]ledger.Date, earlier *learn.Features) error {
 	earlier, err := earlier.Loaded(false)
 	if err != nil {

@@ -28,16 +28,17 @@ type Local struct {
 	dir    string
 	begun  time.Time
 
-	inputs  string    // digest of the inputs at the last Update
+	inputs  string    // digest of the report's inputs at the last Update
 	retry   time.Time // when a failed Update may be repeated with the same inputs
-	edits   int       // number of times the report's reason was rewritten
+	edits   int       // number of times SetReason has rewritten the report
 	warning string    // last warning shown, to suppress repeats
 }
 
 const (
 	localRetry = time.Hour
 
-	// Rate limit for SetWaitReason: freeEdits edits, plus one per elapsed editInterval.
+	// SetWaitReason may rewrite the report freeEdits times, plus once for each editInterval that
+	// has elapsed.
 	freeEdits    = 20
 	editInterval = 30 * time.Second
 )
@@ -66,13 +67,15 @@ func (w *Writer) refreshLocal(month store.Month, free func()) {
 	})
 }
 
-// Update recomputes the report unless it already matches the current data, labels and terms. It
-// calls free before loading the data, so that the caller can release its own copy.
+// Update recomputes the report unless it already matches the current data, labels and terms. The
+// reason argument explains why there is no joint result. Before loading the data, Update calls
+// free, so that the caller can release its own copy.
 func (l *Local) Update(reason string, free func()) {
 	data := l.writer.Config.Store().DataDir(l.month)
 	record, _ := store.ReadRecord(data) // the monthly loop also reads this record and reports errors
 	prepared, err := os.Stat(filepath.Join(data, config.AccountsFile))
-	if err != nil || record.Training == "" || l.terms.Consortium == nil { // not prepared for a run
+	// Do nothing unless the month is prepared for a run.
+	if err != nil || record.Training == "" || l.terms.Consortium == nil {
 		return
 	}
 	outcomes := l.writer.Labels.Read()
@@ -100,8 +103,9 @@ func (l *Local) SetWaitReason(reason string) {
 	}
 }
 
-// outdatedNote is appended to a report's reason when Update has failed. Its wording must not
-// change, because it is stored in run.json and later invocations strip it by exact match.
+// outdatedNote is appended to the reason shown in a local report that Update failed to rebuild. Its
+// wording must not change, because it is stored in run.json and later invocations strip it by exact
+// match.
 const outdatedNote = ". This report is outdated: it could not be rebuilt after the data or the labels changed"
 
 // SetReason replaces an existing report's explanation of why there is no joint result, without

@@ -29,8 +29,9 @@ type Writer struct {
 	Notifier *notify.Notifier
 }
 
-// Finish brings the report of a finished month up to date, and marks the results of its other
-// sessions as superseded by the current one. The caller holds the month's lock.
+// Finish brings the report of a finished month up to date. The current argument is the ID of the
+// month's current session; results of its other sessions are marked as superseded. The caller must
+// hold the month's lock.
 func (w *Writer) Finish(month store.Month, current string) error {
 	if err := w.refresh(month); err != nil {
 		return err
@@ -42,13 +43,14 @@ func (w *Writer) Finish(month store.Month, current string) error {
 			}
 		}
 	}
-	// Clear any superseded mark left on the current run by a repeat that was later withdrawn.
+	// The current run may have been marked as superseded by a repeat run that was later withdrawn.
+	// Clear that mark.
 	return analysis.Supersede(w.Config.Store().RunDir(current), "")
 }
 
-// RefreshPrevious applies the latest outcomes to the previous month's local report and to the
-// report of the last finished run before current. It calls free before loading the local report's
-// data.
+// RefreshPrevious applies the latest outcomes to two reports: the previous month's local report,
+// and the report of the latest earlier month with a finished run. Before loading the local report's
+// data, it calls free so that the caller can release memory.
 func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 	w.refreshLocal(current.Add(-1), free)
 	for _, month := range current.History() {
@@ -64,9 +66,9 @@ func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 	}
 }
 
-// InputsDigest returns a digest of the report inputs that can change after month's run: the
-// outcomes, the alert capacity, and earlier months' frozen alerts, which a repeated run or restored
-// backup can alter.
+// InputsDigest returns a digest of the report inputs that can change after month's run. These are
+// the outcomes, the configured number of alerts, and the sizes of earlier months' alerts.json
+// files. Repeating a run or restoring a backup can alter those files.
 func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 	text := fmt.Appendln(nil, o.Digest, w.Config.Monthly.Alerts)
 	runs, _ := store.RunHeaders(w.Config.Scores) // the folder may not exist before the first run

@@ -1,5 +1,5 @@
-// Package notify delivers progress messages and warnings to the caller's hooks. It keeps account
-// IDs out of logs and suppresses repeated warnings during polling.
+// Package notify delivers progress messages and warnings to the caller's hooks. It can redact
+// messages that may contain account IDs, and suppress warnings that repeat during polling.
 package notify
 
 import (
@@ -19,7 +19,8 @@ type Notifier struct {
 	warned map[string]bool
 }
 
-// Redact returns err if n.Detailed is set, and otherwise an error containing only text.
+// Redact returns err if n.Detailed is set. Otherwise it returns errors.New(text), since err may
+// contain account IDs.
 func (n *Notifier) Redact(err error, text string) error {
 	if n.Detailed {
 		return err

@@ -15,7 +15,8 @@ import (
 // eventMonth returns the month of e's date, or "" if it has none.
 func eventMonth(e ledger.Event) string { return ledger.Outcome{Date: e.Date}.Month() }
 
-// isForgotten returns a function that reports whether a date is in a forgotten month.
+// isForgotten returns a function that reports whether a date is in a month deleted with "riskprop
+// forget".
 func isForgotten(forgotten config.Forgotten) func(ledger.Date) bool {
 	answers := make(map[ledger.Date]bool)
 	return func(date ledger.Date) bool {
@@ -28,25 +29,26 @@ func isForgotten(forgotten config.Forgotten) func(ledger.Date) bool {
 	}
 }
 
-// forgottenReports counts the accounts that have reports only in forgotten months.
+// forgottenReports counts the reported accounts whose reports all fall in months deleted with
+// "riskprop forget".
 func forgottenReports(events []ledger.Event, forgotten config.Forgotten) int {
 	return newScan(&ledger.Journal{Events: events}, forgotten).forgotten
 }
 
 // Erasure is the result of [Forget].
 type Erasure struct {
-	Rewritten []string   // riskprop files from which outcomes are removed
+	Rewritten []string   // paths of riskprop's own files from which outcomes are removed
 	Labels    *OldLabels // nil if the bank has no labels file
 }
 
 // OldLabels describes the lines of the labels file that the bank must remove or check itself.
 type OldLabels struct {
-	Lines    []int    // line numbers of outcomes in forgotten months
-	Undated  int      // number of lines whose month is unknown
+	Lines    []int    // line numbers of outcomes in the deleted months
+	Undated  int      // number of undated lines whose month is unknown
 	Problems []string // locations of the first unreadable lines
 }
 
-// eraser removes the outcomes of forgotten months from riskprop's files.
+// eraser removes the outcomes of deleted months from riskprop's own files.
 type eraser struct {
 	folders   *datadir.Folders
 	forgotten config.Forgotten
@@ -78,8 +80,8 @@ func Forget(c *config.Party, forgotten config.Forgotten, dryRun bool) (Erasure, 
 	return result, err
 }
 
-// oldLabels finds the lines that belong to forgotten months. An undated line takes its month from
-// reportMonths, which is keyed by account ID.
+// oldLabels finds the lines of the labels file that belong to the months in forgotten. An undated
+// line takes its month from reportMonths, which is keyed by account ID.
 func (o *Snapshot) oldLabels(forgotten config.Forgotten, reportMonths map[string]string) *OldLabels {
 	labels := &OldLabels{Problems: o.State.Problems}
 	for _, event := range o.Journal.Events {
@@ -99,8 +101,8 @@ func (o *Snapshot) oldLabels(forgotten config.Forgotten, reportMonths map[string
 	return labels
 }
 
-// trimKept removes events from the saved copy if their month is forgotten or their account is no
-// longer in the labels file.
+// trimKept removes events from the saved copy of the outcomes if their month is in e.forgotten or
+// their account is no longer in the labels file.
 func (e *eraser) trimKept(file keptFile) error {
 	kept, events := file.read(func(keptHeader) bool { return true })
 	damaged := kept.Version == 0 && store.Exists(file.path)
@@ -115,9 +117,10 @@ func (e *eraser) trimKept(file keptFile) error {
 	return file.write(rest, peak, e.forgotten)
 }
 
-// trimUndated removes undated reports of forgotten months from the remaining months' records, and
-// returns the month of every undated report, by account ID. A report is retained while its account
-// is in the labels file, since its line would otherwise look like a new report.
+// trimUndated removes from the remaining months' records the undated reports that were assigned to
+// a month in e.forgotten. It keeps a report whose account is still in the labels file, since that
+// line would otherwise look like a new report. It returns the month assigned to each undated
+// report, by account ID.
 func (e *eraser) trimUndated() (reportMonths map[string]string, err error) {
 	reportMonths = make(map[string]string)
 	stale := func(id, month string) bool { return e.forgotten.Has(month) && !e.listed[ledger.NormalizeID(id)] }
@@ -134,7 +137,8 @@ func (e *eraser) trimUndated() (reportMonths map[string]string, err error) {
 			reportMonths[ledger.NormalizeID(id)] = about
 			outdated = outdated || stale(id, about)
 		}
-		if !outdated || string(month) < e.forgotten.Before { // leave held or exempted old months intact
+		// Leave months before the cut-off intact, even if they are on hold or exempt from deletion.
+		if !outdated || string(month) < e.forgotten.Before {
 			continue
 		}
 		path := store.RecordFile(dir)

@@ -26,12 +26,13 @@ import (
 type keptHeader struct {
 	Version int    `json:"version"`
 	Peak    int    `json:"peak"`              // highest count of reported accounts since the last AcceptFall
-	Without string `json:"without,omitempty"` // digest of the forgotten months, whose events are omitted
+	Without string `json:"without,omitempty"` // digest of the set of deleted months, whose events are omitted
 	Undated bool   `json:"undated,omitempty"` // no event has a date
 }
 
-// maxKept limits the events in the saved copy. It is three times the limit for a labels file,
-// because a damaged file is merged into the copy instead of replacing it.
+// maxKept is the maximum number of events read from the saved copy of the outcomes. It is three
+// times the limit for a labels file, because a damaged labels file is merged into the copy instead
+// of replacing it.
 const maxKept = 6_000_000
 
 func digestOf(forgotten config.Forgotten) string {

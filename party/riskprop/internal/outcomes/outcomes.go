@@ -1,10 +1,10 @@
 // Package outcomes reads the labels file, in which a bank records the outcomes of its
 // investigations. The labels train the bank's model and appear in its reports.
 //
-// The file is edited by hand, and a mistake in it must not delay the other banks, so a [Reader]
-// never fails. It saves a copy of the last readable outcomes, uses that copy to fill gaps in a
-// damaged file, and raises an alarm if many reports disappear. [Forget] removes old months from
-// riskprop's copies.
+// The file may be edited by hand, and a mistake in it must not delay the other banks, so
+// [Reader.Read] never fails. It saves a copy of the last readable outcomes, uses that copy to fill
+// gaps in a damaged file, and raises an alarm if many reports disappear. [Forget] removes old
+// months from riskprop's copies. These months are then called forgotten.
 package outcomes
 
 import (
@@ -34,20 +34,22 @@ type Snapshot struct {
 	Journal  *ledger.Journal
 	Reported []*Reported // sorted by ID
 	State    State
-	Fall     *alarm.Alarm // nil unless the number of reports has fallen sharply
+	Fall     *alarm.Alarm // nil unless the number of reported accounts has fallen sharply
 
 	Digest         string // hash of the label data shown in reports
 	TrainingDigest string // hash of the label data used for training
 
 	forgotten config.Forgotten
-	listed    int      // number of reported accounts, excluding forgotten and restored ones
-	notices   []string // messages shown in the generated report
-	summary   string
-	warnings  []string
+	// listed counts the reported accounts, excluding any that were restored from the saved copy or
+	// were reported only in deleted months.
+	listed   int
+	notices  []string // messages shown in the generated report
+	summary  string
+	warnings []string
 }
 
-// Labels returns the outcomes of the accounts selected by wanted, and the notices to show in the
-// report for l.
+// Labels returns the outcomes of the accounts for which wanted returns true, and the notices to
+// show in the report on ledger l.
 func (o *Snapshot) Labels(l *ledger.Ledger, wanted func(id string) bool) ledger.Labels {
 	labels := o.Journal.Select(l, func(id string, _ []ledger.Event, _ ledger.Event) bool { return wanted(id) })
 	_, doubts := o.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
@@ -63,8 +65,8 @@ func (o *Snapshot) HasReportIn(month store.Month) bool {
 	})
 }
 
-// minFall is the smallest drop in reported accounts that raises an alarm. The drop must also exceed
-// a quarter of the peak.
+// minFall is the smallest drop in the number of reported accounts that raises an alarm. The drop
+// must also exceed a quarter of the highest earlier count, keptHeader.Peak.
 const minFall = 3
 
 // newSnapshot builds a snapshot from j. If j has unreadable lines, the saved events in kept fill
@@ -114,16 +116,17 @@ func hashEvents(events []ledger.Event) []byte {
 	return hash.Sum(nil)
 }
 
-// restore merges the readable events of a damaged file into kept, the saved events, which stay
-// first and in order. A line that has become unreadable thus retains its outcome, while new lines
-// take effect immediately. Both slices are overwritten.
+// restore merges the readable events of a damaged labels file into the saved events in kept. The
+// result lists the saved events in their original order, followed by the new ones. A line that has
+// become unreadable thus retains its outcome, while new lines take effect immediately. Both
+// arguments are overwritten.
 func restore(events, kept []ledger.Event) []ledger.Event {
 	type key struct {
 		id, meaning string
 		date        ledger.Date
 	}
 	keyOf := func(e ledger.Event) key { return key{ledger.NormalizeID(e.ID), e.Meaning, e.Date} }
-	missing := make(map[key]int32)   // 1-based index of the first unmatched event in kept, or 0
+	missing := make(map[key]int32)   // by key, 1-based index of the first unmatched event in kept, or 0
 	next := make([]int32, len(kept)) // 1-based index of the next event with the same key, or 0
 	for i, e := range slices.Backward(kept) {
 		next[i] = missing[keyOf(e)]
@@ -138,8 +141,8 @@ func restore(events, kept []ledger.Event) []ledger.Event {
 			added = append(added, e)
 		}
 	}
-	// Key the unmatched saved events by BadDate, so that a line whose date became unreadable is not
-	// added twice.
+	// A line whose date has become unreadable has the date BadDate, so it did not match its saved
+	// event. Drop such lines from added to avoid duplicates.
 	restored := make(map[key]bool)
 	for k, at := range missing {
 		if at > 0 && len(added) > 0 {

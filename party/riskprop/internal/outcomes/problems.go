@@ -51,8 +51,9 @@ func problemsOf(j *ledger.Journal) (problems []problem) {
 	return problems
 }
 
-// eachKindFirst returns the message of the first problem of each kind, and then all others. A
-// report shows only a few, and a mistake that repeats on many lines must not hide the other kinds.
+// eachKindFirst returns the problems' messages, with the first problem of each kind moved to the
+// front. A report shows only a few messages, and a mistake that repeats on many lines must not hide
+// the other kinds.
 func eachKindFirst(problems []problem) []string {
 	var first, repeats []string
 	seen := make(map[problemKind]bool)
@@ -67,7 +68,7 @@ func eachKindFirst(problems []problem) []string {
 	return append(first, repeats...)
 }
 
-// describeProblems adds the problems of the journal to the state and the notices.
+// describeProblems records the errors found in the labels file in o.State.Problems and o.notices.
 func (o *Snapshot) describeProblems() {
 	const listed, shown = 20, 5
 	problems := problemsOf(o.Journal)

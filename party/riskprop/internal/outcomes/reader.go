@@ -20,22 +20,23 @@ import (
 
 // Reader tracks changes to a bank's labels during one invocation. Read is safe for concurrent use.
 type Reader struct {
-	Program string // see config.LabelSource
+	Program string // optional path of the riskprop binary that converts xlsx and Parquet labels
 
 	config    *config.Party
 	month     store.Month
 	notifier  *notify.Notifier
 	watch     func(State)
 	kept      keptFile
-	everyLine bool // see ledger.JournalFormat
+	everyLine bool // also read lines with a negative label, such as 0; see ledger.JournalFormat
 
 	mu     sync.Mutex
-	inputs string // fingerprint of the files behind the last snapshot
+	inputs string // fingerprint of the input files at the last Read, to detect changes
 	last   *Snapshot
 }
 
-// NewReader returns a Reader for an invocation that processes month. If watch is non-nil, it is
-// called when the labels change. With dryRun, the saved copy is not updated.
+// NewReader returns a Reader for an invocation that processes month. If watch is non-nil, Read
+// calls it the first time and whenever the labels have changed. If dryRun is set, the saved copy of
+// the outcomes is not updated.
 func NewReader(c *config.Party, month store.Month, dryRun bool, n *notify.Notifier, watch func(State)) *Reader {
 	return &Reader{config: c, month: month, notifier: n, watch: watch,
 		kept: keptFile{path: c.Store().OutcomesFile(), hooks: n.Hooks, dryRun: dryRun}}
@@ -129,9 +130,10 @@ func fileDigest(path string) string {
 	return fmt.Sprintf("%x", hash.Sum(nil))
 }
 
-// peakBeforeUpgrade returns the number of reports in the latest model, if release 0.3.0 trained it.
-// That release kept no copy of the outcomes. It allowed one report for each account, so this is
-// also the number of reported accounts.
+// peakBeforeUpgrade estimates keptHeader.Peak after an upgrade from release 0.3.0, which saved no
+// copy of the outcomes. It returns the number of reports used to train the latest model, or 0 if a
+// later release trained it. Release 0.3.0 allowed one report per account, so this is also a count
+// of accounts.
 func (r *Reader) peakBeforeUpgrade() (peak int) {
 	for _, month := range slices.Insert(r.month.History(), 0, r.month) {
 		record, _ := store.ReadRecord(r.config.Store().DataDir(month)) // errors surface when the month is used
@@ -158,7 +160,7 @@ func (r *Reader) AcceptFall(o *Snapshot) error {
 }
 
 // notifyChange reports changed outcomes to r.watch and the notifier. Labels may contain free text
-// about customers, so logs receive only line numbers and counts.
+// about customers, so warnings give only locations and counts unless r.notifier.Detailed is set.
 func (r *Reader) notifyChange(o *Snapshot) {
 	if r.watch != nil {
 		r.watch(o.State)

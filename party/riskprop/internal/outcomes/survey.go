@@ -10,18 +10,19 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Reported is an account with a report that is still in force.
+// Reported is an account that the bank has reported as suspicious, in a report that has not been
+// withdrawn.
 type Reported struct {
 	ID      string
-	Dates   []ledger.Date // as in [ledger.Labels.Reports]
+	Dates   []ledger.Date // one date per month in which the account was reported; 0 if undated
 	outcome string
 }
 
-// scan summarizes a journal independently of any ledger.
+// scan summarizes a parsed labels file without matching its accounts against a ledger.
 type scan struct {
 	labels    ledger.Labels // diagnostics only; holds no accounts
 	reported  []*Reported
-	forgotten int // number of accounts reported only in forgotten months
+	forgotten int // number of accounts reported only in months deleted with "riskprop forget"
 }
 
 func newScan(j *ledger.Journal, forgotten config.Forgotten) (s scan) {
@@ -48,8 +49,8 @@ func newScan(j *ledger.Journal, forgotten config.Forgotten) (s scan) {
 }
 
 // trainingDigest hashes the dates and outcomes in reported, which must be sorted by ID. The
-// encoding mimics fmt's output for two maps, to match digests stored by release 0.4.0. Changing it
-// would mark those months as outdated.
+// encoding mimics fmt's output for two maps, to match digests stored by release 0.4.0. Changing the
+// encoding would make months that are already prepared appear outdated.
 func trainingDigest(reported []*Reported) string {
 	hash := sha256.New()
 	fmt.Fprint(hash, "map[")

@@ -12,12 +12,13 @@ import (
 	"riskprop/party/ledger"
 )
 
-// maxWithdrawn limits how many withdrawn reports are listed. A larger loss indicates an incomplete
-// export.
+// maxWithdrawn limits how many withdrawn reports are listed. If more than this disappear, the
+// labels file is probably incomplete.
 const maxWithdrawn = 10_000
 
-// withdrawnBy returns the reports from the previous export that are missing from o. An export
-// withdraws a report by changing or dropping its row, so detecting this requires the saved copy.
+// withdrawnBy returns the reports in the saved copy that came from a case management system and are
+// missing from o. Such a system withdraws a report by changing or dropping its row, so the new
+// labels file alone does not show the withdrawal.
 func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 	file, err := os.Open(f.path)
 	if err != nil {
@@ -25,7 +26,8 @@ func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 	}
 	defer file.Close()
 	old := isForgotten(o.forgotten)
-	// The file has one event per line. Most are clearances, which are skipped without decoding.
+	// The file has one event per line. Decode only the reports, since most events record cleared
+	// accounts.
 	for lines := bufio.NewScanner(file); lines.Scan() && len(withdrawn) < maxWithdrawn; {
 		line := lines.Bytes()
 		start := bytes.Index(line, []byte(`{"id":`))

@@ -9,13 +9,14 @@ import (
 	"riskprop/party/internal/store"
 )
 
-// Adopt merges a bank's watermarks and run records from dir into its state folder, which can only
-// make the checks stricter. The originals are kept, since another process may rely on them. An
-// unreadable original is an error only if it applies to session s.
+// Adopt merges a bank's watermarks and run records from dir into the bank's state folder. This can
+// only make the rollback and max_runs checks stricter. The originals are kept, since another
+// process may rely on them. An unreadable original is an error only if it applies to session s.
 func Adopt(c *config.Party, s *config.Session, dir string) error {
 	old := store.Bank{Name: c.Name, State: dir}
 	marks, err := old.Watermarks()
-	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) { // dir is another user's or was deleted
+	// There is nothing to merge if dir belongs to another user or was deleted.
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
@@ -63,8 +64,9 @@ func adoptAllRuns(bank, old store.Bank, current string) error {
 	return nil
 }
 
-// adoptWatermark copies mark if the bank's own watermark is missing or at an earlier round. A
-// watermark that is damaged or names another log is kept, so that it still blocks the session.
+// adoptWatermark copies mark to the bank's state folder if the watermark there is missing or at an
+// earlier round. An existing watermark that is damaged or names another log is kept, so that it
+// still blocks the session.
 func adoptWatermark(bank store.Bank, mark store.Watermark) error {
 	own, err := bank.Watermark(mark.Kind, mark.Session).Read()
 	behind := err == nil && own.Log == mark.Log && own.Round < mark.Round
@@ -75,7 +77,7 @@ func adoptWatermark(bank store.Bank, mark store.Watermark) error {
 	return mark.Write()
 }
 
-// adoptRuns creates a record for each of runs that bank has not yet recorded.
+// adoptRuns records the given runs in bank's state folder, skipping any that are already recorded.
 func adoptRuns(bank store.Bank, covers string, runs []store.Sent) error {
 	if len(runs) == 0 {
 		return nil
@@ -89,7 +91,8 @@ func adoptRuns(bank store.Bank, covers string, runs []store.Sent) error {
 		if err != nil || missing < 0 {
 			return err
 		}
-		// Sessions inherit the limit of the last record, so the copy must not raise it.
+		// A session without max_runs inherits the most recently recorded limit, so the new record
+		// must not raise that limit.
 		run := runs[missing]
 		for _, s := range slices.Backward(own) {
 			if s.MaxRuns > 0 && !contains(runs, s) {

@@ -63,11 +63,12 @@ func (h History) inheritedLimit() (limit int) {
 // History lists a bank's known runs that cover the same data.
 type History struct {
 	Runs     []Run
-	Recorded int    // Runs[:Recorded] have a record file; the rest come from results or the log
+	Recorded int    // Runs[:Recorded] have a record file; the rest were found in stored results or on the log
 	Next     string // path of the next record file
 }
 
-// ReadHistory returns the union of a bank's records, its stored results and the runs on the log.
+// ReadHistory returns the bank's runs for the period named by covers. It merges the bank's record
+// files, its stored results, and the runs in logged, which the caller found on the log.
 func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) {
 	if covers == "" {
 		return History{}, nil
@@ -91,9 +92,9 @@ func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) 
 	return h, nil
 }
 
-// RecordNext creates a record for the first unrecorded run in h, or for own if all are recorded. It
-// returns nil if another process creates the file first, since the caller rereads the history
-// anyway.
+// RecordNext creates a record file for the first run in h that has none. If all have one, it
+// records own, the caller's run. It returns nil if another process creates the file first, since
+// the caller rereads the history anyway.
 func (h History) RecordNext(own Run) error {
 	s := own
 	if h.Recorded < len(h.Runs) {
@@ -107,8 +108,8 @@ func (h History) RecordNext(own Run) error {
 	return err
 }
 
-// storedRuns returns the joint runs for the period covers whose stored results are readable, oldest
-// first.
+// storedRuns returns the bank's joint runs for the given period, oldest first, according to the
+// results in c.Scores. It skips unreadable results.
 func storedRuns(c *config.Party, covers string) (runs []Run, err error) {
 	stored, err := store.RunHeaders(c.Scores)
 	stored = slices.DeleteFunc(stored, func(run store.Run) bool {

@@ -80,8 +80,8 @@ func (l Limit) invitation() *config.Invitation {
 	return cmp.Or(l.Config.Invitation, l.Consortium.Invitation)
 }
 
-// MaxRuns returns the session's max_runs. If that is unset, it falls back to the limit of earlier
-// runs, then to the invitation's.
+// MaxRuns returns the session's max_runs. If that is unset, it returns the latest limit set by an
+// earlier run, or else the invitation's limit. Zero means unlimited.
 func (l Limit) MaxRuns(earlier History) int {
 	own := l.OwnRun()
 	limit := cmp.Or(own.MaxRuns, earlier.inheritedLimit())

@@ -18,26 +18,27 @@ import (
 // progress is the state of a propagation according to the heads on the log.
 type progress struct {
 	begun   bool // whether this member has started the session
-	round   int  // last round in which this member's head lists parts
+	round   int  // latest round in which this member published a head that lists message parts
 	aborted bool // whether any member has aborted
 }
 
-// runsOnLog describes a member's logged sessions that cover the same data.
+// runsOnLog describes this member's sessions on the log that cover the same period as the current
+// session.
 type runsOnLog struct {
 	own  progress // progress of the current session
 	sent []Run    // other sessions in which the member has sent scores
 	open []string // other sessions with this roster in which the member can still send scores
 }
 
-// LoggedRuns returns the other runs on the same data in which, according to log, this member sent
-// scores. It returns none if no limit applies.
+// LoggedRuns returns the other runs for the same period in which, according to log, this member
+// sent scores. It returns nil if no max_runs limit applies.
 func (l Limit) LoggedRuns(ctx context.Context, log bus.Log) ([]Run, error) {
 	found, err := l.readLog(ctx, log)
 	return found.sent, err
 }
 
-// readLog finds the member's sessions that cover the same data. If no limit applies, it omits the
-// other sessions to avoid replaying them.
+// readLog finds this member's sessions that cover the same period as l.Session. If no max_runs
+// limit applies, it reports only on l.Session, to avoid replaying the others.
 func (l Limit) readLog(ctx context.Context, log bus.Log) (found runsOnLog, err error) {
 	covers := l.OwnRun().Covers
 	local, err := ReadHistory(l.Config, covers, nil)
@@ -133,9 +134,9 @@ func (l Limit) readProgress(ctx context.Context, log bus.Log) ([]string, map[str
 	return others, sessions, err
 }
 
-// signedSession returns the description of propagation id that this member signed with its current
-// or former keys. The result carries that session's roster if known, and the current roster
-// otherwise.
+// signedSession returns the description of the propagation with the given id, as signed by this
+// member with its current or former keys. The result carries that session's roster if known, and
+// l.Session's roster otherwise.
 func (l Limit) signedSession(ctx context.Context, log bus.Log, id string) (s *session.Description, err error) {
 	rosters := l.knownRosters()
 	for _, roster := range rosters {

@@ -17,9 +17,10 @@ import (
 	"riskprop/schema"
 )
 
-// Watermark detects that a session was started on another log, or that a key generation was rolled
-// back. A version 3 propagation is treated as a key generation up to its first output. The caller
-// must read through [Watermark.Tail], and call [Watermark.Advance] before each write.
+// Watermark detects that a session was started on another log, or that the log of a key generation
+// was rolled back. From version 3, a propagation generates its own key, so it is also protected
+// against rollback, up to the first round that reveals results. The caller must read the log
+// through [Watermark.Tail], and call [Watermark.Advance] before each write.
 //
 // A member's signatures are also valid on any other log with a session of the same name. Moreover,
 // if a party repeated key generation rounds with the same secrets, another member could vary its
@@ -70,9 +71,9 @@ const (
 // errShortLog makes Tail retry when the log is missing heads that the party saw earlier.
 var errShortLog = errors.New("the log ends too early")
 
-// Tail reads the log, but delays calling caughtUp until previously seen heads are present or the
-// timeout expires. If the file records round n, the party has seen every member's head for round
-// n-1.
+// Tail reads the log like [bus.Log.Tail]. If the watermark records round n > 0, the party has
+// already seen every member's head for round n-1. Tail delays calling caughtUp until it has read
+// those heads or w.timeout expires.
 func (w *Watermark) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error) error {
 	senders := make(map[string]bool) // members with a head in the round before the watermark
@@ -140,15 +141,15 @@ func (e rollbackError) Error() string { return string(e) }
 // Is reports whether target is party.ErrSplit.
 func (rollbackError) Is(target error) bool { return target == party.ErrSplit }
 
-// Advance saves m's position to the file if m has reached a new round. It returns an error if the
-// position reveals a rollback.
+// Advance saves m's round number and transcript to the watermark file if m has reached a new round
+// that needs rollback protection. It returns an error if they show that the log was rolled back.
 func (w *Watermark) Advance(m *party.Machine) error {
 	var now position
 	switch {
 	case m.Session().Proto == schema.Propagate && !schema.VersionFeatures(w.session.Version).OwnKey:
 	case !m.Majority() || m.Name() == "open" || m.Name() == "release":
 		now.round, now.transcript = m.Position()
-	case w.last.round >= 0: // later majority rounds only vote on the first one's outcome
+	case w.last.round >= 0: // majority rounds after "open" or "release" do not advance the watermark
 		return nil
 	}
 	if now.round < w.initial.round || (now.round == w.initial.round && now.transcript != w.initial.transcript) {

@@ -32,7 +32,7 @@ const (
 	serverName = "riskprop-workers"
 
 	headerReserve = 1 << 10 // bytes of max_payload reserved for headers
-	largestJob    = 4 << 20 // bytes; larger jobs would save little overhead
+	largestJob    = 4 << 20 // maximum job size in bytes; larger jobs would save little overhead
 
 	heartbeat      = time.Second
 	silenceTimeout = 4 * time.Second // how long to wait for an unresponsive worker or server
@@ -49,13 +49,14 @@ var (
 
 	errExpired = errors.New("renew the certificate with riskprop worker-config, or correct this machine's clock")
 
-	// The message advises a restart because a service keeps the files it was started with.
+	// errUnverified advises a restart because a systemd service keeps the copies of its credential
+	// files that it received at startup.
 	errUnverified = errors.New("use this server's ca.pem and a host name that its certificate covers; " +
 		"after a renewal, restart the party and the workers with the new files")
 )
 
-// conn is a connection to a verified workers' server. It does not reconnect, since the same address
-// may lead to a different server next time.
+// conn is a connection to the workers' NATS server, verified by [conn.check]. It does not
+// reconnect, since the same address may lead to a different server next time.
 type conn struct {
 	*nats.Conn
 	closed chan struct{}
@@ -108,7 +109,8 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 // check verifies that the server's advertised name and settings suit a workers' server. The address
 // is not considered.
 func (c *conn) check() error {
-	if err := c.FlushTimeout(silenceTimeout); err != nil { // the account's max_payload arrives after the login
+	// Wait for a round trip, since the server sends the NATS account's max_payload after the login.
+	if err := c.FlushTimeout(silenceTimeout); err != nil {
 		return err
 	}
 	name := c.ConnectedServerName()
