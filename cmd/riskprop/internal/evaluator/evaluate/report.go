@@ -13,7 +13,7 @@ import (
 // report is the result of an evaluation.
 type report struct {
 	Data     string   `json:"data,omitempty"`  // the --data folder; empty for generated data
-	Seeds    int      `json:"seeds,omitempty"` // number of networks per scenario
+	Seeds    int      `json:"seeds,omitempty"` // number of networks generated per scenario
 	Seed     uint64   `json:"seed,omitempty"`
 	HubLimit uint32   `json:"hub_limit,omitempty"`
 	Accounts int      `json:"accounts"`
@@ -23,7 +23,9 @@ type report struct {
 	BestList string   `json:"best_list"`
 	Rows     []line   `json:"rows"`
 
-	Matching map[string][]analysis.Match `json:"matching,omitempty"` // interbank payment matching; set only with --data
+	// Matching shows how well the banks' records of their mutual payments agree. It is set only
+	// with --data.
+	Matching map[string][]analysis.Match `json:"matching,omitempty"`
 
 	options  Options
 	noModel  error       // why the local model's rows were skipped, or nil
@@ -70,13 +72,13 @@ func (r *report) summarizeGrid() {
 	}
 }
 
-// joint returns the given metric for each seed when the banks propagate jointly.
+// joint returns the given metric for each network when the banks propagate scores jointly.
 func (r *report) joint(world string, s Setting, measure int) []float64 {
 	return r.values(variant{world, Joint, s}, measure)
 }
 
-// alone returns the given metric for each seed when every bank works alone. It uses whichever of
-// AloneIgnore and AloneIncome has the higher mean.
+// alone returns the given metric for each network when every bank uses only its own data. It uses
+// whichever of the views AloneIgnore and AloneIncome has the higher mean.
 func (r *report) alone(world string, s Setting, measure int) []float64 {
 	ignore := r.values(variant{world, AloneIgnore, s}, measure)
 	income := r.values(variant{world, AloneIncome, s}, measure)
@@ -161,7 +163,8 @@ func (r display) showSettings() {
 				for _, iterations := range grid.iterations {
 					s := setting(name, delta, iterations, periods)
 					row = append(row, fmt.Sprintf("%.0f / %.0f",
-						estimate(r.joint(baseWorld(), s, Precision)).Mean, estimate(r.joint(baseWorld(), s, Average)).Mean))
+						estimate(r.joint(baseWorld(), s, Precision)).Mean,
+						estimate(r.joint(baseWorld(), s, Average)).Mean))
 				}
 				t.Add(row...)
 			}

@@ -10,18 +10,22 @@ import (
 // Row describes one way to rank accounts, and the tactics that a curious (semi-honest) bank uses to
 // infer other banks' scores from the results.
 type Row struct {
-	Method string `json:"method"`           // flow, neighbourhood, localModel, or the name of a simple list
+	Method string `json:"method"`           // flow, neighbourhood, localModel, or one of simpleLists
 	Scores string `json:"scores,omitempty"` // input to the propagation: initialScores or modelScores
 	Limits
-	Chains bool `json:"chains,omitempty"`         // the curious bank adds chains of fake accounts
-	Runs   int  `json:"runs,omitempty"`           // runs on the same data that the curious bank averages; 0 means 1
-	Hidden bool `json:"reports_hidden,omitempty"` // all banks hide their reports, as with learn --hide-reports
+	Chains bool `json:"chains,omitempty"` // the curious bank adds chains of fake accounts
+	// Runs is the number of runs on the same data. The curious bank averages their results to
+	// reduce the noise. Zero means one run.
+	Runs int `json:"runs,omitempty"`
+	// Hidden makes all banks propagate scores that hide which accounts they have reported, as with
+	// learn --hide-reports.
+	Hidden bool `json:"reports_hidden,omitempty"`
 }
 
 // Limits are the session settings that restrict disclosure. The zero value imposes no limits.
 type Limits struct {
 	Noise      float64      `json:"noise,omitempty"`
-	OpenShare  float64      `json:"open_share,omitempty"` // 0 releases all scores
+	OpenShare  float64      `json:"open_share,omitempty"` // fraction of joint scores to release; 0 means all
 	MinAmount  fixed.Amount `json:"min_amount,omitzero"`
 	AlertShare float64      `json:"alert_share,omitempty"`
 }
@@ -39,7 +43,8 @@ const monthlyRuns = 12
 
 func amount(whole uint64) fixed.Amount { return fixed.Units(whole * 10_000) }
 
-// limits returns the limits for method's "noise" row, taken from the flags.
+// limits returns the disclosure limits that the flags set for the given method. The summary table
+// labels them "noise".
 func (o Options) limits(method string) Limits {
 	l := Limits{Noise: o.Noise, MinAmount: o.MinAmount}
 	if method == neighbourhood && o.OpenShare < 1 {
@@ -76,7 +81,8 @@ func defaultRows(hasModel bool) []Row {
 	return rows
 }
 
-// summary returns the summary table's rows, except for the best simple list and the alert rows.
+// summary returns the rows of the summary table, except for the baseline ranking (see simpleLists)
+// and the rows from [Options.alerts].
 func (o Options) summary(hasModel bool) (rows []Row) {
 	scores := []string{initialScores}
 	if hasModel {
@@ -93,7 +99,8 @@ func (o Options) summary(hasModel bool) (rows []Row) {
 	return rows
 }
 
-// alerts returns the rows that use alert_share. Rows with hidden reports require a model.
+// alerts returns the rows that use alert_share. If hasModel is set, they include rows in which the
+// banks hide which accounts they have reported.
 func (o Options) alerts(hasModel bool) (rows []Row) {
 	if o.AlertShare == 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // session is a simulated joint propagation. The largest bank is "curious": it tries to infer the
-// other banks' scores and reports.
+// other banks' scores and which accounts they have reported.
 type session struct {
 	ledgers []*ledger.Ledger
 	options plain.Options
@@ -23,8 +23,8 @@ type session struct {
 	curious int
 }
 
-// newSession simulates a session. If chains is set, it replaces the curious bank's entry in
-// ledgers.
+// newSession simulates a session. If chains is set, it replaces the curious bank's entry in ledgers
+// with a copy that has chains of fake accounts; see [infer.View.Chained].
 func newSession(ledgers []*ledger.Ledger, options plain.Options, chains bool) *session {
 	s := &session{ledgers: ledgers, options: options}
 	for bank, l := range ledgers {
@@ -76,8 +76,8 @@ func (s *session) opened(runs int) infer.Opened {
 	return o
 }
 
-// bounds returns the interval that alert selection (alert_share) reveals to the curious bank for
-// each of its joint values.
+// bounds returns an interval for the joint value of each of the curious bank's accounts. The bank
+// can deduce these intervals from the selection of alerts under alert_share.
 func (s *session) bounds() (bounds []infer.Bound) {
 	l, r := s.ledgers[s.curious], s.results[s.curious]
 	matched := l.Without(r.Dropped)
@@ -172,10 +172,12 @@ func (s *session) judgeScores(o *outcome, v *infer.View, opened infer.Opened) {
 	}
 }
 
-// truth returns the noise-free sent and initial scores of the accounts in v.Dominant. The
-// neighbourhood method divides each score by the square root of the account's degree, which the
-// curious bank must guess. factors corrects the error in that guess, to avoid understating
-// disclosure.
+// truth returns the noise-free sent scores (see [infer.View.Sent]) and initial scores of the
+// accounts in v.Dominant.
+//
+// The neighbourhood method divides each score by the square root of the account's degree, which the
+// curious bank must guess. Multiplying its estimates by factors cancels the error in that guess, so
+// that disclosure is not understated.
 func (s *session) truth(v *infer.View) (sent, initial, factors []float64) {
 	var roots []float64
 	before := make([][]float64, 1) // values before each iteration, indexed by iteration and account

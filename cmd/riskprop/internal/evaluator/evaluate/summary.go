@@ -24,7 +24,7 @@ type line struct {
 	Row
 	Alone            *Estimate `json:"alone,omitempty"`
 	Joint            *Estimate `json:"joint,omitempty"`
-	Dominant         int       `json:"dominant_sources,omitempty"` // mean count, not a percentage
+	Dominant         int       `json:"dominant_sources,omitempty"` // mean number of dominant sources; see infer.View
 	Recovered        *Estimate `json:"scores_recovered,omitempty"`
 	Guessed          *Estimate `json:"scores_guessed,omitempty"`
 	Correlation      *Estimate `json:"scores_correlation,omitempty"`
@@ -35,7 +35,8 @@ type line struct {
 	ReportsAUC       *Estimate `json:"reports_auc_among_launderers,omitempty"`
 }
 
-// summarize averages the per-network results into r, and selects the best simple list.
+// summarize averages the per-network results into r. It sets r.BestList to the baseline ranking in
+// simpleLists with the highest average precision.
 func (r *report) summarize(results []result) {
 	r.summarizeNewMonth(results)
 	best := math.Inf(-1)
@@ -170,8 +171,8 @@ func (r display) showSweep() {
 	r.Table(t)
 }
 
-// recovery formats the "scores recovered" column: the percentage, its baseline and the number of
-// dominant sources.
+// recovery formats the "scores recovered" column: the percentage recovered, the percentage that a
+// constant guess achieves, and the number of scores targeted.
 func (l line) recovery() string {
 	if l.Recovered == nil {
 		return ""

@@ -5,7 +5,9 @@ import (
 	"riskprop/party/ledger"
 )
 
-// groupRules names the ways of grouping alerts: the report's cases, and two baselines.
+// groupRules names the ways of grouping alerts. The first uses the report's cases. The others are
+// baselines: "direct" joins alerts if one pays the other, and "any shared" also joins alerts that
+// share a counterparty.
 var groupRules = [...]string{"cases", "direct", "any shared"}
 
 // tallies holds one tally per entry of groupRules.
@@ -18,15 +20,16 @@ type tally struct {
 
 	// Pairs of alerts, counted only if the laundering schemes are known.
 	joined, joinedGuilty int // pairs in the same case; the subset in which both are launderers
-	related, linkable    int // pairs in the same scheme; the subset linked by its payments at this bank
+	related, linkable    int // pairs in the same scheme; the subset connected by scheme payments that the bank sees
 	right                int // pairs in both the same case and the same scheme
 
-	// asked counts the accounts suggested for an inquiry by cases that contain a launderer.
-	// askedRight counts the subset in the same scheme as one of the case's alerts.
+	// asked counts the accounts that a case suggests asking other banks about, over all cases that
+	// contain a launderer. askedRight counts how many of these accounts are in the same laundering
+	// scheme as one of the case's alerts.
 	asked, askedRight int
 
-	// These count the lists of accounts to ask other banks about, the listed accounts, and the
-	// launderers among them.
+	// lists counts the lists of accounts to ask other banks about. listed counts the accounts on
+	// these lists, and listedRight counts the launderers among them.
 	lists, listed, listedRight int
 }
 

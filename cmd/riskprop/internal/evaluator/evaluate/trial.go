@@ -19,7 +19,7 @@ type outcome [numFigures]float64
 const (
 	alone            = iota // average precision if each bank uses only its own data
 	joint                   // average precision of the joint propagation
-	dominant                // number of foreign sources with over 80 % of some account's foreign weight
+	dominant                // number of foreign accounts that supply over 80 % of some account's foreign input
 	recovered               // share of dominant sources whose sent score is inferred within infer.Tolerance
 	guessed                 // baseline for recovered, using the best constant guess
 	correlation             // correlation between the dominant sources' inferred and true sent scores
@@ -72,8 +72,8 @@ func (t *trial) measure(r Row) outcome {
 	if !r.Chains && r.Runs == 0 {
 		o[joint] = t.precision(func(bank int) []float64 { return finals(s.results[bank]) })
 	}
-	// A minimum amount only hinders active probing, so disclosure is not measured if it is the sole
-	// limit.
+	// A minimum amount only guards against a bank that probes accounts with tiny payments. That is
+	// not simulated, so skip measuring disclosure if there is no other limit.
 	onlyMinAmount := !r.MinAmount.IsZero() && r.Limits == Limits{MinAmount: r.MinAmount}
 	if !t.skipDisclosure && !onlyMinAmount {
 		s.measureDisclosure(&o, max(1, r.Runs), t.labels)

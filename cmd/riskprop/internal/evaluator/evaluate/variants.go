@@ -6,13 +6,12 @@ import (
 	"riskprop/exampledata"
 )
 
-// baseWorld returns the name of the synthetic world used for the tables that compare rules and
-// settings.
+// baseWorld returns the name of the scenario used for the tables that compare rules and settings.
 func baseWorld() string { return exampledata.Worlds()[0].Name }
 
-// These settings are compared in every world. classic is the best setting for the reference rules,
-// suggested is the recommended one, and wageless is suggested with the noWages rules. See
-// docs/evaluation.md.
+// These settings are compared in every scenario. classic is the best setting for the "reference"
+// rules, and suggested is the recommended setting. wageless differs from suggested only in using
+// the noWages rules. See docs/evaluation.md.
 var (
 	classic   = setting(reference, 0.5, 1, 1)
 	suggested = setting(ownFunds, 0.8, 3, 1)
@@ -23,7 +22,7 @@ func setting(rules string, delta float64, iterations, periods int) Setting {
 	return Setting{Rules: rules, Delta: delta, Iterations: iterations, Periods: periods}
 }
 
-// compared returns the settings for which the joint ranking is compared with each bank's ranking
+// compared returns the settings under which joint propagation is compared with each bank working
 // alone.
 func compared() []Setting {
 	return []Setting{

@@ -186,8 +186,8 @@ func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 	}
 }
 
-// signed formats a change of a score with its sign. A tiny decrease is shown as +0.0000, not as
-// -0.0000.
+// signed formats a score change with an explicit sign. A decrease that rounds to zero is shown as
+// +0.0000, not -0.0000.
 func signed(x float64) string {
 	if text := fmt.Sprintf("%+.4f", x); text != "-0.0000" {
 		return text

@@ -117,11 +117,12 @@ func (h *history) addMonth(month string, stored []storedPath) {
 		}
 	}
 	for _, s := range stored {
-		if s.data != "" && containsAny(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
+		if s.data != "" &&
+			containsAny(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
 			used, err := h.addRun(month, s.data, s.path)
 			h.addErrors(month, err)
 			data = slices.DeleteFunc(data, func(dir string) bool { return dir == used })
-			runtime.GC() // free this ledger before the next is loaded
+			runtime.GC() // free this run's ledger before loading the next run
 		}
 	}
 	for _, dir := range data {
@@ -137,7 +138,7 @@ func (h *history) addFiles(month, path string) {
 }
 
 func (h *history) addLabels(month string, source config.LabelSource) {
-	path, _ := filepath.Abs(source.Path) // if Abs fails, so does Load below
+	path, _ := filepath.Abs(source.Path) // path is only used to avoid reading a file twice
 	if resolved, err := filepath.EvalSymlinks(path); err == nil {
 		path = resolved
 	}
@@ -229,8 +230,8 @@ func (h *history) rows(base historyRow, payments *ledger.Payments) (rows []histo
 	return rows
 }
 
-// outcomes returns the labels that are dated in a row's month, and the undated ones in the row's
-// data folder.
+// outcomes returns the account's labels that are dated in row.Month, and its undated labels from
+// the folder row.Data.
 func (h *history) outcomes(row historyRow) (words []string) {
 	for _, line := range h.Labels {
 		inMonth := row.Month != "" && strings.HasPrefix(line.Date, row.Month)
@@ -253,6 +254,6 @@ func amounts(payments *ledger.Payments, account uint32) (in, out float64) {
 			out += payment.Amount
 		}
 	}
-	const scale = 1e6 // hides the rounding errors of the sums
+	const scale = 1e6 // round to six decimals to hide floating-point error in the sums
 	return math.Round(in*scale) / scale, math.Round(out*scale) / scale
 }

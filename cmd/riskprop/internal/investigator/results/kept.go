@@ -38,7 +38,7 @@ func listStored(p *config.Party) (map[string][]storedPath, []error) {
 	}
 	runs, err := files.Results()
 	for _, run := range runs {
-		data, _ := files.SessionData(run.Month(), run.Session) // any error is reported when the run is read
+		data, _ := files.SessionData(run.Month(), run.Session) // on error, fall back to p.Data
 		add(string(run.Month()), run.Dir, cmp.Or(data, p.Data))
 	}
 	return stored, append(errs, err)

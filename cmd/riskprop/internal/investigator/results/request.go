@@ -35,8 +35,8 @@ func (o RequestOptions) Validate() error {
 	return o.storedRun.Validate()
 }
 
-// caseNumber returns the number of a case in decimal, or "" if name is not a number. A leading zero
-// does not mean octal.
+// caseNumber parses name as an integer and returns it in decimal, or "" if name is not an integer.
+// A leading zero does not mean octal.
 func caseNumber(name string) string {
 	for _, base := range []int{10, 0} {
 		if number, err := strconv.ParseInt(name, base, 0); err == nil {

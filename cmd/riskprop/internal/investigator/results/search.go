@@ -26,8 +26,8 @@ type search struct {
 	word *regexp.Regexp // matches the ID as a whole word, plain or JSON-encoded
 }
 
-// newSearch returns a search for id, which must be valid UTF-8. It accepts the same spellings as
-// [analysis.Result.Find].
+// newSearch returns a search for id, which must be valid UTF-8. Like [analysis.Result.Find], it
+// accepts IBANs with spaces or in lower case, and IDs escaped as in scores.csv.
 func newSearch(id string) search {
 	bare := ledger.Unescape(strings.TrimSpace(id))
 	ids := []string{ledger.NormalizeID(id), ledger.NormalizeID(cmp.Or(bare, id))}
@@ -43,8 +43,8 @@ func newSearch(id string) search {
 func (s search) matches(id string) bool { return slices.Contains(s.ids, ledger.NormalizeID(id)) }
 
 // files returns the files at or below path that mention the account, along with any read errors;
-// errs may contain nils. A cache folder is not searched, but is listed if there is a match under
-// its parent.
+// errs may contain nils. Cache folders are not searched. Instead, a folder's cache is listed
+// whenever anything else in that folder mentions the account.
 func (s search) files(path string) (found []string, errs []error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -47,8 +47,8 @@ func (s storedRun) party() (*config.Party, error) {
 	return p, err
 }
 
-// configuredRun returns the results folder of the configured session, or "" if there is none. A
-// trial's configuration, for example, specifies a session.
+// configuredRun returns the results folder of the session named in the bank's configuration, as in
+// a trial setup. It returns "" if no session is named or a file cannot be loaded.
 func (s storedRun) configuredRun() flags.Folder {
 	p, err := s.party()
 	if err != nil || p.Session == "" || p.Scores == "" {
@@ -121,7 +121,8 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 }
 
 // linkPrevious links r to the previous run and returns that run's folder, or "" if there is none.
-// It uses named if set, and otherwise searches the sibling folders.
+// The parameter named specifies the previous run. If it is empty, linkPrevious looks for the latest
+// earlier month in the sibling folders.
 func (s storedRun) linkPrevious(r *analysis.Result, named flags.Folder) (string, error) {
 	runs := filepath.Join(s.folder(), "..")
 	if r.Run.Local != nil { // local reports are one level deeper; see config.Party.LocalFolder

@@ -105,7 +105,7 @@ func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) err
 	switch err := x.finish("the log " + s.log.Name); {
 	case err == nil:
 	case errors.Is(err, ErrDamaged) && x.lost == 0 && (o.Keep == 0 || x.problems == x.harmless):
-		s.Warn("%v: run riskprop log check", err) // every record was saved
+		s.Warn("%v: run riskprop log check", err) // no records are missing, so a warning is enough
 	default:
 		return fmt.Errorf(
 			"the backup does not pass riskprop log check, so keep the earlier ones (none was deleted): %w", err)
@@ -113,8 +113,8 @@ func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) err
 	return o.compare(ctx, s, folder, partial)
 }
 
-// compare checks that the backup in folder contains the heads of the earlier backups. With --keep,
-// it first prunes the expired ones.
+// compare checks that the backup in folder contains every head found in the log's earlier backups.
+// With --keep, it first prunes old backups.
 func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash string) (err error) {
 	if o.Keep > 0 {
 		err = s.prune(ctx, folder, trash, o.Keep)
@@ -131,7 +131,8 @@ func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash strin
 func partialFolder(out, log string) string { return filepath.Join(out, "."+log+".partial") }
 
 // beginBackup takes the log's backup lock and creates a staging folder, replacing any left by an
-// interrupted backup. release deletes the folder, unless it has been renamed, and unlocks.
+// interrupted backup. The returned release function deletes the folder, unless it has been renamed,
+// and releases the lock.
 func beginBackup(out, log string) (partial string, release func(), err error) {
 	if err := disk.MakeFolder(out); err != nil {
 		return "", nil, err
@@ -157,7 +158,7 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 	}, nil
 }
 
-// save writes all files of a backup, and passes their records to x.
+// save writes a backup of the log to folder, and passes each saved record to x for checking.
 func (s *site) save(ctx context.Context, x *inspector, folder string, withoutCommon bool) (*manifest, error) {
 	m := &manifest{Version: manifestVersion, Log: s.log.Name, Time: time.Now().UTC().Truncate(time.Millisecond)}
 	list := jet.SavedStreams

@@ -48,9 +48,10 @@ func isBackup(folder string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// backedUp returns the logs in plan that have a backup at the path from. Given a folder of backups,
-// it skips retired logs, and warns of skipped and missing backups. If a single fixed log is
-// configured, it returns plan unchanged.
+// backedUp returns the logs in plan that have a backup. The from argument is the path of one backup
+// or of a folder of backups. For a folder, backedUp skips retired logs, and warns of skipped and
+// missing backups. If the configuration names just one log, with no end month, it returns plan
+// unchanged.
 func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, err error) {
 	if !s.several() {
 		return plan, nil

@@ -82,8 +82,8 @@ func (s *site) inspector() *inspector {
 	return x
 }
 
-// rosters returns the current roster, the invitation's former rosters, and the rosters loaded with
-// --earlier.
+// rosters returns the current roster, the former rosters listed in the invitation, and the rosters
+// loaded with --earlier.
 func (s *site) rosters() (rosters []*schema.Roster) {
 	for _, file := range s.consortia() {
 		for _, c := range file.All() {
@@ -145,8 +145,9 @@ func (x *inspector) withRemedy(err error) error {
 	return err
 }
 
-// coverage interprets the result of jet.Verify. If that is only a warning that some replicas were
-// not verified, scope is a caveat to append to the final message.
+// coverage interprets verified, the error returned by jet.Verify. If it is only a warning that some
+// of a cluster's replicas were not verified, coverage prints it and returns a caveat to append to
+// the final message.
 func coverage(u *ui.UI, verified error, cluster bool) (scope string, err error) {
 	switch p, _ := errors.AsType[*jet.Problem](verified); {
 	case errors.Is(verified, jet.ErrDamaged):
