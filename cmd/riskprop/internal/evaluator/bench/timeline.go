@@ -28,14 +28,15 @@ func (w work) total() (sum stage) {
 	return sum
 }
 
-// largestDownload returns the maximum bytes a party could prefetch in one round.
+// largestDownload returns the most bytes that a party downloads in one encryption, scores, packing
+// or opening round.
 func (w work) largestDownload(iterations int) float64 {
 	return max(w[propagate.Encryption].down, w[propagate.Scores].down/float64(max(1, iterations-1)),
 		w[propagate.Packing].down, w[propagate.Opening].down)
 }
 
-// rate returns the throughput in bytes per second each way: the bandwidth, capped at one transfer
-// window per round trip.
+// rate returns the throughput in bytes per second in each direction. It is the link's bandwidth,
+// capped at [memory.Window] bytes per round trip.
 func (e *estimateReport) rate() float64 { return min(e.Line*1e6/8, memory.Window/e.RoundTrip) }
 
 // sessionSeconds estimates a session's duration if parties prefetch up to readAhead bytes per
@@ -55,7 +56,8 @@ func (e *estimateReport) sessionSeconds(w work, readAhead float64) float64 {
 		}
 		return max(computing, s.up/rate, early*s.down/rate) + (1-early)*s.down/rate
 	}
-	// Each later iteration costs as much as the initial encryption, plus the weighted sums.
+	// Each iteration after the first costs as much as the initial encryption, plus the computation
+	// of the weighted sums.
 	later := float64(e.Iterations - 1)
 	data, encryption := w[propagate.Setup], w[propagate.Encryption]
 	sums := w[propagate.Scores].plus(-later, encryption)

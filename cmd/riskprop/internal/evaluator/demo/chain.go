@@ -12,7 +12,8 @@ import (
 	"riskprop/party/plain"
 )
 
-// iterationsShown is the number of iterations that fit into 80 columns.
+// iterationsShown is the most iterations that showChain prints, so that its table fits in 80
+// characters.
 const iterationsShown = 7
 
 // showChain shows how risk travels along the laundering chain of the built-in example. The banks
@@ -39,8 +40,8 @@ func showChain(u *ui.UI, ledgers []*ledger.Ledger, p config.Parameters) {
 	u.Text("\nRisk follows the money (a plaintext illustration that no bank sees):\n" + t.String())
 }
 
-// scoreColumns returns the table header and the columns that follow "start". Each column holds one
-// score per account.
+// scoreColumns returns the header of showChain's table and its columns of propagated scores. Each
+// column holds one score per account.
 func scoreColumns(ledgers []*ledger.Ledger, delta []float64) (header []string, columns [][]float64) {
 	network := plain.Join(ledgers)
 	if ledgers[0].Rules.Neighbourhood { // this method's intermediate values are not scores

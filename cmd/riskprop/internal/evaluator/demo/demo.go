@@ -76,8 +76,8 @@ const (
 
 // setUp implements --setup, which creates a trial consortium.
 func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
-	// Without --data, Find returns the built-in example, which has as many banks as the trial's
-	// generated data.
+	// Only the number of banks matters here. Without --data, Find returns the built-in example,
+	// which has as many banks as the data that the trial generates.
 	_, banks, err := folders.Find(string(o.Data))
 	if err != nil {
 		return err
@@ -97,8 +97,8 @@ func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
 	return t.Setup(ctx, u)
 }
 
-// Run generates a key, propagates the banks' scores under encryption, and writes them. With --setup
-// or --teardown, it manages a trial in separate processes instead.
+// Run generates a key, propagates the banks' scores under encryption, and writes the results. With
+// --setup it instead creates a trial consortium, and with --teardown it deletes a trial's log.
 func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	switch {
 	case o.Setup != "":
@@ -231,8 +231,8 @@ func checkEvidencePath(evidence string, out disk.Output, results []string) error
 	return nil
 }
 
-// setParameters copies the flags into job and returns the key manifest. It validates the key flags
-// here, because the library would replace 0 with a default.
+// setParameters copies the flags into job and returns the key generation manifest. It validates
+// --key-bits and --threshold itself, because job.Run would replace a 0 with the default.
 func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, err error) {
 	if o.OpenShare == 0 {
 		return key, errors.New("--open-share 0 would release no scores: use a share above 0 and up to 1, such as 0.25")
@@ -253,8 +253,8 @@ func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, e
 	return key, cmp.Or(err, key.Validate(len(job.Banks)))
 }
 
-// onePeriod merges the built-in example's periods, because the neighbourhood method requires a
-// single period.
+// onePeriod reads a bank's files with all periods merged into one. The built-in example has several
+// periods, but the neighbourhood method requires a single one.
 type onePeriod ledger.Files
 
 func (d onePeriod) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {

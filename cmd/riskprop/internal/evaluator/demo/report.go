@@ -17,14 +17,14 @@ import (
 	"riskprop/party/riskprop"
 )
 
-// risesShown is the number of accounts shown for each bank.
+// risesShown is the maximum number of accounts per bank in risesTable and topUnreportedTable.
 const risesShown = 5
 
-// casesShown is the number of cases shown for each bank.
+// casesShown is the maximum number of cases printed for each bank.
 const casesShown = 3
 
-// Report is the JSON output of demo and plain. The latter omits measurements specific to encrypted
-// runs.
+// Report is the JSON output of the demo and plain commands. The plain command omits the
+// measurements that apply only to encrypted runs.
 type Report struct {
 	KeyBits      uint32           `json:"key_bits"`
 	Parties      int              `json:"parties"`
@@ -64,7 +64,7 @@ func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
 	u.Text(t.String() + "\n")
 }
 
-// risesTable lists the accounts of every bank whose scores have risen most.
+// risesTable lists, for each bank, the accounts whose scores have risen most.
 func risesTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "largest rises", "before", "after", "rise")
@@ -86,8 +86,8 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 }
 
 // topUnreportedTable lists each bank's highest-ranked unreported accounts. It replaces risesTable
-// for the neighbourhood method, where rises say little because the initial score is a factor in the
-// priority.
+// for the neighbourhood method, which ranks by [ledger.Priority]. That value is a product involving
+// the initial score, so the difference between the two means little.
 func topUnreportedTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "top unreported", "rank", "alone", "initial", "g", "priority")
@@ -115,8 +115,9 @@ func largestRises(scores []ledger.Score) []ledger.Score {
 	return sorted[:min(len(sorted), risesShown)]
 }
 
-// showFindings prints the findings gained from joint scoring, or each bank's summary if there are
-// none. It also reports mismatches between ledgers, since those payments may have been excluded.
+// showFindings prints examples of alerts that joint scoring ranks higher, or each bank's summary if
+// there are none. It also reports payments on which the ledgers disagree, since the run may have
+// excluded them.
 func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
 	u.Say("")
 	matches := slices.Concat(slices.Collect(maps.Values(report.Matching))...)
@@ -131,8 +132,8 @@ func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repo
 	}
 }
 
-// showStories prints an example per bank of an alert that ranks higher with joint scores than with
-// the bank's own data. It reports whether it found any.
+// showStories prints up to one alert per bank that ranks higher with joint scores than with the
+// bank's own data alone. It reports whether it printed any.
 func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool {
 	var stories []string
 	for _, bank := range banks {

@@ -12,8 +12,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// step is one stage, such as the local model, in ranking a new month that has no reported accounts
-// yet.
+// step holds the result of one stage in ranking a new month, which has no reported accounts yet.
+// [stepNames] lists the stages.
 type step struct {
 	Name     string `json:"step"`
 	Estimate        // average precision of the ranking at this stage
@@ -53,8 +53,9 @@ func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
 	return l, nil
 }
 
-// measureNewMonth scores a month with the models in past, ignoring the month's own reports. It
-// returns the average precision after each step.
+// measureNewMonth scores a new month using the models in past, ignoring the month's own reports.
+// The now argument holds each bank's features for that month. It returns the average precision
+// after each step in [stepNames], omitting "alerts" if o.AlertShare is 0.
 func (o Options) measureNewMonth(t trial, now []*learn.Features, past learned) (ap []float64, err error) {
 	random := rand.New(rand.NewPCG(t.seed, 0))
 	seeded := func(sum, sensitivity int64) (int64, error) {

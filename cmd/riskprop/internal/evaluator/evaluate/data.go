@@ -26,7 +26,7 @@ type data struct {
 	files         []ledger.Files
 	labels        []labels
 	words         []map[string]string // original label text, by account ID
-	marked        bool                // whether read overrides the scores of reported accounts with 1
+	marked        bool                // if set, [data.read] gives reported accounts a score of 1
 }
 
 // read parses every bank's ledger using the rules r.
@@ -132,10 +132,10 @@ func (d *data) hasTargets() bool {
 	return slices.ContainsFunc(d.labels, func(own labels) bool { return own.unreported() > 0 })
 }
 
-// useFilingsAsTargets treats accounts labelled with a synonym of "reported", such as SAR, as
-// unreported launderers. Data sets that label their launderers this way would otherwise have
-// nothing to detect. In a file of investigation outcomes, labels such as "mule" are treated
-// likewise.
+// useFilingsAsTargets treats accounts labelled with a synonym of "reported", such as SAR
+// (suspicious activity report), as unreported launderers. Data sets that label their launderers
+// this way would otherwise have nothing to detect. Other labels that indicate laundering, such as
+// "mule", are treated likewise.
 func (d *data) useFilingsAsTargets(u *ui.UI) {
 	filings := make(map[string]int)
 	for bank, own := range d.labels {
@@ -159,9 +159,9 @@ func drawShare(random *rand.Rand, ids []string, share float64) []string {
 	return ids[:int(math.Round(share*float64(len(ids))))]
 }
 
-// drawReports applies an explicit --reported to d, which was read from dir: it randomly labels that
-// share of each bank's launderers as reported, with a score of 1. If d already has reports, it is
-// left unchanged, since the initial scores may depend on them.
+// drawReports randomly marks the fraction o.Reported of each bank's launderers as reported, with a
+// score of 1. It does nothing unless --reported was set explicitly. If d already has reports, it
+// only warns, since the initial scores may depend on them. dir names d's folder in messages.
 func (o Options) drawReports(u *ui.UI, d *data, dir string) {
 	if !o.reportedGiven {
 		return

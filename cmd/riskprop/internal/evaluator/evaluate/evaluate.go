@@ -159,8 +159,8 @@ func (o Options) check() error {
 // overMonths reports whether consecutive months are evaluated.
 func (o Options) overMonths() bool { return o.Months != 0 || len(o.monthFolders()) > 0 }
 
-// wantsGrid reports whether to compare the flow method's settings (--grid). --json implies this by
-// default, because scripts expect the results under "cases".
+// wantsGrid reports whether to compare the flow method's settings (--grid). The default is true
+// with --json, because scripts expect the comparison under the JSON key "cases".
 func (o Options) wantsGrid() bool { return !o.Cases && !o.overMonths() && *cmp.Or(o.Grid, &o.JSON) }
 
 // seeds returns the number of networks, or random draws, per scenario.
@@ -202,8 +202,8 @@ func (o Options) evaluateGenerated(ctx context.Context, u *ui.UI) (*report, erro
 		r.noModel = cmp.Or(r.noModel, one.noModel)
 	}
 	if r.noModel != nil && slices.ContainsFunc(results, func(one result) bool { return one.noModel == nil }) {
-		// Training failed on some networks. Repeat without models, so that all networks have the
-		// same rows.
+		// Training failed on only some networks. Measure again without models, so that every
+		// network has results for the same ranking methods.
 		if results, err = o.measureNetworks(ctx, u, r.noModel); err != nil {
 			return nil, err
 		}
@@ -278,8 +278,9 @@ func (o Options) evaluateUserData(ctx context.Context, u *ui.UI) (*report, error
 	return r, err
 }
 
-// measureNetwork measures every row on d, and also scores d as a new month with models trained on
-// earlier. Rows that need a model are omitted if noModel is non-nil or training on d fails.
+// measureNetwork measures each ranking method in [Options.rows] on d. It also scores d as a new
+// month, using models trained on the earlier data. Methods that need a model are omitted if noModel
+// is non-nil or training on d fails.
 func (o Options) measureNetwork(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
 	t := newTrial(d, seed)
 	t.hubLimit = o.HubLimit
@@ -290,7 +291,8 @@ func (o Options) measureNetwork(ctx context.Context, d, earlier *data, seed uint
 	if earlier != d {
 		past, err = earlier.train(ctx, seed)
 	}
-	// Scoring d as a new month needs its features, but not a model trained on its reports.
+	// Scoring d as a new month needs only its features, which may be available even if training on
+	// d failed.
 	if err == nil && len(own.features) == len(d.banks) {
 		r.ahead, err = o.measureNewMonth(*t, own.features, past)
 	}

@@ -11,7 +11,7 @@ import (
 	"riskprop/party/plain"
 )
 
-// variant is one combination of scenario, view and settings to evaluate.
+// variant is one combination of scenario, [View] and [Setting] to evaluate.
 type variant struct {
 	World string `json:"world,omitempty"`
 	View  View   `json:"view"`
@@ -35,7 +35,7 @@ type Setting struct {
 	Delta      float64 `json:"delta"`
 	Iterations int     `json:"iterations"`
 	Periods    int     `json:"periods"`
-	MinSources int     `json:"min_sources"` // see [ledger.Sources.Withheld]
+	MinSources int     `json:"min_sources"` // the session's min_sources; see [ledger.Sources.Withheld]
 }
 
 // Names of the rule sets.
@@ -55,12 +55,12 @@ func rules(name string) ledger.Rules {
 	return r
 }
 
-// experiment is one network on which variants are measured.
+// experiment holds one payment network and the caches shared by the variants measured on it.
 type experiment struct {
 	*data
 	network     *exampledata.Network        // nil for user-supplied data
 	userPeriods int                         // period count of user-supplied data; overrides Setting.Periods
-	periods     int                         // number of periods that data was exported with; 1 for user-supplied data
+	periods     int                         // number of periods in the generated ledgers; 1 for user-supplied data
 	ledgers     map[string][]*ledger.Ledger // cached ledgers, by rule set name
 	joined      map[joinedKey][]*plain.Network
 }
@@ -90,8 +90,8 @@ func (o Options) measureWorlds(ctx context.Context, u *ui.UI) ([]qualities, erro
 	})
 }
 
-// measureGrid measures the one-period variants on user-supplied data, running each over all periods
-// in d.
+// measureGrid implements --grid for user-supplied data. It skips the variants that split the data
+// into several periods, and runs the others over the periods that d already has.
 func (r *report) measureGrid(d *data) error {
 	e := &experiment{userPeriods: d.Periods()}
 	e.setData(d, 1)
@@ -119,7 +119,8 @@ func (e *experiment) run(variants []variant) (qualities, error) {
 	return result, nil
 }
 
-// measure returns the quality of a variant, as a mean over the banks.
+// measure returns the detection quality of v, averaged over the banks that have unreported
+// launderers.
 func (e *experiment) measure(v variant) (Quality, error) {
 	if err := e.load(v); err != nil {
 		return Quality{}, err
@@ -157,8 +158,8 @@ func (e *experiment) measure(v variant) (Quality, error) {
 	return mean(all), nil
 }
 
-// load prepares the ledgers for v: it splits the four generated weeks into v.Periods periods and
-// parses them using v.Rules.
+// load caches the ledgers that v needs, parsed with v.Rules. A generated network is first split
+// into v.Periods periods.
 func (e *experiment) load(v variant) (err error) {
 	if v.Periods != e.periods {
 		d, err := export(e.network, exampledata.Layout{Periods: v.Periods})

@@ -131,8 +131,8 @@ func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map
 	return o.groupBoth(ctx, cash, reported, n.Schemes(), size.Seed)
 }
 
-// groupBoth tallies the cases of both methods. Flow uses the scores in initial; neighbourhood uses
-// models trained on reported.
+// groupBoth tallies the cases of both methods. The flow method starts from the scores in the data
+// set initial. The neighbourhood method uses models trained on the data set reported.
 func (o Options) groupBoth(
 	ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64,
 ) (map[string]tallies, error) {
@@ -148,8 +148,9 @@ func (o Options) groupBoth(
 	return both, err
 }
 
-// group runs the propagation described by p and tallies every bank's cases. model and schemes may
-// be nil.
+// group runs the propagation described by p and tallies every bank's cases. If model is non-nil,
+// its scores replace the initial scores. schemes maps launderers' IDs to scheme numbers, and is nil
+// if they are unknown.
 func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[string]int) (sum tallies, err error) {
 	m, err := p.Propagate(1)
 	if err != nil {
@@ -185,8 +186,9 @@ func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[st
 	return sum, nil
 }
 
-// tallyAskList counts the counterparties that one bank's cases suggest asking about, and the
-// launderers among them. Accounts at non-member banks have no labels and are assumed honest.
+// tallyAskList counts the counterparties that one bank's cases suggest asking other banks about,
+// and the launderers among them. Accounts at non-member banks have no labels and are assumed
+// honest.
 func (d *data) tallyAskList(t *tally, cases []analysis.Case) {
 	listed := make(map[int]bool) // keyed by AskRank
 	for _, c := range cases {

@@ -23,7 +23,8 @@ func simpleLists() []string {
 	return []string{byScore, byIncome, byMemberIncome, bySpending, byPayers, byPayees, byCounterparties}
 }
 
-// list returns the ranking value of each of bank's accounts. name is a simple list or localModel.
+// list returns the values by which the named ranking orders a bank's accounts. name is localModel
+// or one of [simpleLists].
 func (t *trial) list(name string, bank int) []float64 {
 	if name == localModel {
 		return t.model[bank].Scores

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	defaultMeanScore = 0.01 // mean_score in the session templates
+	defaultMeanScore = 0.01 // mean_score in configs/neighbourhood.yaml
 	outcomeDelay     = 2    // months until an alert's outcome is available to a run
 	lookBack         = 12   // months of history used for training, as in the monthly command
 )
@@ -24,13 +24,15 @@ type policy struct {
 	name     string
 	view     View // Initial, AloneIncome or Joint
 	unscaled bool // scores are not scaled to a common mean, and reported accounts keep a score of 1
-	visible  bool // reported accounts send their score of 1 to other banks
+	visible  bool // other banks receive a score of 1 for reported accounts
 	rated    bool // the last bank uses random ratings instead of a model
 }
 
-// policies lists the policies to compare; those after jointPolicy need --sweep. Visible reports are
-// only tried unscaled: with scaling, they would change nothing, because no known report belongs to
-// the month being scored.
+// policies lists the policies to compare. The entries after jointPolicy run only with --sweep.
+//
+// No policy sets visible without unscaled, because it would have no effect. With scaling, an
+// account scores 1 only if it is reported for the month being scored, and those reports are not yet
+// known.
 var policies = []policy{
 	{name: localModel, view: Initial},
 	{name: "alone", view: AloneIncome},
@@ -41,6 +43,7 @@ var policies = []policy{
 	{name: "joint, unscaled, one without a model", view: Joint, unscaled: true, rated: true},
 }
 
+// Indexes into policies.
 const alonePolicy, jointPolicy = 1, 2
 
 // draw is one simulation over consecutive months, with its own random choice of initial reports.

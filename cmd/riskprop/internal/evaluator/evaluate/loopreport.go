@@ -16,8 +16,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// loopReport is the result of a multi-month evaluation. Its statistics are averaged over the draws,
-// and exclude the first month, which is only used for training.
+// loopReport is the result of a multi-month evaluation. Its statistics are averaged over the
+// simulations (see [draw]), and exclude the first month, which is only used for training.
 type loopReport struct {
 	Data           string    `json:"data,omitempty"`
 	Seeds          int       `json:"seeds"`
@@ -39,7 +39,7 @@ type loopReport struct {
 type loopRow struct {
 	Ranking   string             `json:"ranking"`
 	Found     *Estimate          `json:"found"`
-	Gain      *Estimate          `json:"gain"` // extra launderers found versus "alone" in the same draws
+	Gain      *Estimate          `json:"gain"` // additional launderers found compared with the "alone" policy
 	ByDraw    []float64          `json:"by_draw"`
 	ByBank    map[string]float64 `json:"by_bank"`
 	Untrained float64            `json:"months_without_model"` // months without a model, summed over banks
@@ -85,7 +85,8 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 	return u.Report(r)
 }
 
-// addPopulation records the size of d, and adds its base rate and launderer count to r's totals.
+// addPopulation records d's numbers of months, accounts and banks, and adds its laundering rate and
+// launderer count to r's totals.
 func (r *loopReport) addPopulation(d *draw) {
 	r.Months, r.Accounts = len(d.months), d.months[0].Accounts()
 	r.banks = d.months[0].Banks()

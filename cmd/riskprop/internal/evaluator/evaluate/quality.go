@@ -21,8 +21,8 @@ type Quality [measures]float64
 const (
 	Precision = iota // precision at 20 % recall
 	Average          // average precision: the mean precision at each launderer's rank
-	First            // recall in the top 100 accounts
-	Layers           // top-100 recall of layering accounts, which have no cash deposits to raise suspicion
+	First            // fraction of the unreported launderers that rank in the top 100
+	Layers           // like First, but only for layering accounts; see [labels.layers]
 	Withheld         // fraction of accounts whose scores are withheld by min_sources
 	measures
 )
@@ -35,7 +35,8 @@ func (l labels) unreported() int {
 	return len(ledger.Unreported(slices.Collect(maps.Keys(l)), l))
 }
 
-// layers counts the layering accounts in ids: launderers for which no bank has seen cash.
+// layers counts the layering accounts in ids. These pass on laundered money, but do not deposit it
+// as cash, so their banks have less reason to suspect them.
 func (l labels) layers(ids iter.Seq[string]) int {
 	n := 0
 	for id := range ids {
@@ -66,13 +67,13 @@ func mean(all []Quality) Quality {
 }
 
 // Estimate is a mean and the half-width of its 95 % confidence interval. Both are percentages,
-// except for counts of accounts.
+// unless the estimated quantity is a count.
 type Estimate struct {
 	Mean float64 `json:"mean"`
 	Plus float64 `json:"plus_minus,omitempty"` // 0 for a single sample
 }
 
-// samplesOf collects figure's value for each network, skipping those for which it returns false.
+// samplesOf calls figure on each network and returns the values for which figure also returns true.
 func samplesOf[N any](networks []N, figure func(N) (float64, bool)) (samples []float64) {
 	for _, n := range networks {
 		if x, ok := figure(n); ok {

@@ -16,9 +16,10 @@ import (
 // servers, and already has one.
 const maxDiscovered = 15
 
-// addDiscovered adds the cluster's other servers to a single-address configuration, so that a party
-// can start even while that server is down. A server is added if the operator can connect to it
-// with the same TLS settings. If none is added, addDiscovered prints a warning.
+// addDiscovered adds the cluster's other servers to a configuration that lists only one, so that a
+// party can start even while the listed server is down. A server is added if the operator can
+// connect to it with the same TLS settings. If a cluster has no such server, addDiscovered prints a
+// warning.
 func (o *operator) addDiscovered(ctx context.Context, u *ui.UI) {
 	if len(o.party.Servers) > 1 || !jet.InCluster(o.connection) {
 		return
@@ -69,7 +70,8 @@ func (o *operator) advertised() (addresses []string) {
 			continue
 		}
 		address.Scheme = configured.Scheme
-		// A server that listens on all interfaces advertises only the external ones.
+		// A server that listens on all interfaces does not advertise its loopback address, so
+		// substitute the configured loopback host for this machine's other addresses.
 		if onLoopback && isOwnAddress(net.ParseIP(address.Hostname())) {
 			address.Host = net.JoinHostPort(configured.Hostname(), address.Port())
 		}

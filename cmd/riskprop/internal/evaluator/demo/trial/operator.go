@@ -43,7 +43,7 @@ func connect(ctx context.Context, p config.Party, id *config.Identity) (*operato
 	case errors.Is(err, jet.ErrUnreachable):
 		return nil, fmt.Errorf("%w; to start a server on this machine, run %s", err, serverCommands(p.Servers[0]))
 	case errors.Is(err, jet.ErrCertificate) && explained:
-		// Replace the default remedy, since a trial has no invitation.
+		// Replace the default remedy with one that names the trial's CA settings.
 		problem.Remedy = "specify the server's CA with --ca or NATS_CA"
 		return nil, problem
 	case errors.Is(err, jet.ErrCertificate) && p.CA == "":
@@ -65,8 +65,9 @@ func serverCommands(address string) string {
 	return "nats-server -js" + port + " or riskprop server" + port
 }
 
-// connectWithoutFolder connects with a temporary identity. If p has no inbox prefix, it tries the
-// standard prefix and then the per-party prefix, which older server permissions expect.
+// connectWithoutFolder connects with a temporary identity, so it needs no trial folder. If p has no
+// inbox prefix, it tries "_INBOX" and then "_INBOX_operator", for servers that permit only
+// per-party prefixes.
 func connectWithoutFolder(ctx context.Context, p config.Party) (*operator, error) {
 	id, err := config.NewIdentity(operatorName, config.Operator, rand.Reader)
 	if err != nil {

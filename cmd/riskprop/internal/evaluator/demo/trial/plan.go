@@ -26,7 +26,7 @@ const (
 //go:embed files.tmpl
 var templates string
 
-// plan is everything that Setup writes.
+// plan holds the parties, files and log quota that Setup prepares before it writes anything.
 type plan struct {
 	parties []string
 	files   []disk.File
@@ -98,7 +98,7 @@ type sessionFile struct {
 	Periods      int
 }
 
-// session returns the session file, as text and parsed.
+// session returns the contents of session.yaml, both as text and in parsed form.
 func (t Trial) session(data *bankData) ([]byte, *config.Session, error) {
 	periods := max(1, data.Periods())
 	// Validate before rendering, so that errors refer to the command-line flags.

@@ -21,8 +21,8 @@ func (s Servers) Given() bool {
 	return s.Server != nil || s.CA != "" || s.AllowNonTLS || s.InboxPrefix != ""
 }
 
-// operatorConfig builds the operator's configuration for log from the flags and the nats CLI's
-// settings. InboxPrefix stays empty if neither sets it.
+// operatorConfig builds the operator's configuration for the named log from the flags and the nats
+// CLI's settings. InboxPrefix stays empty if neither sets it.
 func (s Servers) operatorConfig(u *ui.UI, log string) (*config.Party, error) {
 	env, err := config.ReadEnvironment()
 	if err != nil {
@@ -38,7 +38,8 @@ func (s Servers) operatorConfig(u *ui.UI, log string) (*config.Party, error) {
 	}
 	p := &config.Party{Log: log, Servers: addresses, AllowNonTLS: s.AllowNonTLS,
 		InboxPrefix: cmp.Or(s.InboxPrefix, env.InboxPrefix)}
-	// Parsing applies the checks that the written configurations will have to pass.
+	// Render and parse the configuration now, to reject invalid settings before any file is
+	// written.
 	p, err = config.ParseParty("the trial's configuration", render(configFile, partyFile{Party: p, Name: operatorName}))
 	if err != nil {
 		return nil, err

@@ -72,7 +72,8 @@ func teardownFolder(ctx context.Context, u *ui.UI, dir string) error {
 	return o.deleteLog(ctx, u, client.Owner(c.Consortium), " The folder "+dir+" and its reports were kept.")
 }
 
-// deleteLog deletes the log and prints a confirmation followed by remark. owner is nil if unknown.
+// deleteLog deletes the log and prints a confirmation with remark appended. owner identifies the
+// log's consortium, and is nil if that is unknown.
 func (o *operator) deleteLog(ctx context.Context, u *ui.UI, owner *jet.Owner, remark string) error {
 	log := o.party.Log
 	size, err := jet.DeleteTrial(ctx, o.connection, jet.LogConfig{Name: log, Owner: owner}, sessionName)

@@ -106,7 +106,8 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	}
 	err := o.createLog(ctx, u, log)
 	if err == nil {
-		// Discovery follows createLog, because by then a newly started cluster has formed.
+		// Discover the other servers only now: once the log exists, even a newly started cluster
+		// has formed.
 		o.addDiscovered(ctx, u)
 		err = cmp.Or(context.Cause(ctx), disk.Output{Dir: t.Dir, Private: true}.Write(t.configs(p, o.party)...))
 	}
@@ -123,7 +124,8 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	return errors.Join(err, p.removeFolders(t.Dir, statErr != nil))
 }
 
-// checkPermissions returns an error if the banks could not run with the operator's login.
+// checkPermissions returns an error if the NATS login, which all trial parties share, is missing a
+// permission that the banks need.
 func (o *operator) checkPermissions(ctx context.Context, u *ui.UI, log jet.LogConfig) error {
 	problems, err := jet.CheckPermissions(ctx, o.connection, log)
 	for _, problem := range problems {
