@@ -61,8 +61,8 @@ type logOutcome struct {
 	Log     string   `json:"log"`
 	Result  string   `json:"result"`
 	Month   string   `json:"month,omitempty"`   // retained month that prevents the log's deletion
-	Awaited []string `json:"awaited,omitempty"` // current members that have not yet released the log
-	Left    []string `json:"left,omitempty"`    // former members that did not release the log and need not
+	Awaited []string `json:"awaited,omitempty"` // current members that have not yet consented to deletion
+	Left    []string `json:"left,omitempty"`    // former members that gave no consent; it is not required
 	Open    []string `json:"open,omitempty"`    // months that may get more runs after the auditor saves the heads
 	Heads   string   `json:"heads,omitempty"`   // path of the saved heads file
 	Bytes   int64    `json:"bytes,omitempty"`   // size of the log on each replica
@@ -88,8 +88,9 @@ type forgetter struct {
 	result forgetReport
 }
 
-// Run deletes a bank's files for old months and releases their logs for deletion. For the operator
-// it retires released logs, and for the auditor it only saves their heads.
+// Run deletes a bank's files for old months and releases the logs of those months, that is,
+// consents to their deletion. Run as the operator, it deletes the released logs. Run as the
+// auditor, it only saves the logs' heads.
 func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	s, err := loadSite(u, logger, o.Config)
 	if err != nil {
@@ -182,7 +183,7 @@ func (f *forgetter) warnOfExceptions() {
 		}
 		f.warnIfUninvited("--except", month)
 	}
-	earlier, _ := f.party.Forgotten() // erase reports the error
+	earlier, _ := f.party.Forgotten() // at a bank, f.erase reports this error later
 	for _, month := range earlier.Except {
 		lifted := slices.Contains(f.Lift, flags.Month(month))
 		if f.months.Has(month) && !slices.Contains(f.result.Held, month) && !lifted {
@@ -212,8 +213,9 @@ func (s *site) isMember(name string) bool {
 	return members != nil && slices.Contains(members.Roster().Names(), name)
 }
 
-// candidates returns the logs that start before --before and whose months are all forgotten or
-// reassigned to other logs. The other logs that start before --before are reported as kept.
+// candidates returns the logs that may be deleted: they start before the --before month, and all
+// their months are being forgotten or have moved to other logs. Any other log that starts that
+// early is reported as kept.
 func (f *forgetter) candidates() (logs []config.Log) {
 	for _, log := range f.party.Logs(time.Now()) {
 		switch kept := f.months.FirstKept(log.Months); {
@@ -237,7 +239,7 @@ func (f *forgetter) eachLog(ctx context.Context, logs []config.Log, step func(co
 	for _, log := range logs {
 		outcome := logOutcome{Log: log.Name}
 		err := step(log, &outcome)
-		// Do not wrap a cancellation, or the CLI would report that nothing was changed.
+		// Do not wrap ctx.Err(), or the CLI would wrongly report that nothing was written.
 		if ctx.Err() != nil {
 			return errors.New("interrupted; run the same command to resume")
 		}

@@ -19,8 +19,9 @@ import (
 	"riskprop/party/human"
 )
 
-// retireLogs deletes the released logs and their backups. A saved heads file marks a log as
-// retired, so a later invocation can finish an interrupted deletion.
+// retireLogs deletes the logs that the members have agreed to delete, and their backups. It first
+// saves each log's heads to a file. That file marks the log as retired, so a later invocation can
+// finish an interrupted deletion.
 func (f *forgetter) retireLogs(ctx context.Context) error {
 	for _, folder := range f.Backups {
 		if _, err := os.ReadDir(string(folder)); err != nil {
@@ -115,8 +116,8 @@ func (f *forgetter) stillMembers(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !f.isMember(name) })
 }
 
-// saveIfReleased saves log's heads if all its remaining members have released it. If a release is
-// missing or a month must be kept, it sets outcome.Result instead.
+// saveIfReleased saves log's heads if all of its banks that are still members have consented to its
+// deletion. If a consent is missing or a month must be kept, it sets outcome.Result instead.
 func (f *forgetter) saveIfReleased(ctx context.Context, log config.Log, stored jet.Stored, outcome *logOutcome) error {
 	members := slices.DeleteFunc(slices.Clone(log.Members), func(name string) bool {
 		return !slices.Contains(stored.Members, name)
@@ -225,9 +226,9 @@ func (s *site) warnCopies(folder string) {
 	}
 }
 
-// checkSaved returns an error if the backup in folder has a head that is not among the saved heads,
-// as can happen after a restore. The log that the members released then differs from the one in the
-// backup.
+// checkSaved returns an error if the backup in folder has a head that is missing from the log's
+// saved heads file, as can happen after a restore. Such a backup differs from the log that the
+// members agreed to delete.
 func (s *site) checkSaved(ctx context.Context, folder string) error {
 	path := s.party.HeadsFile(s.log.Name)
 	saved, err := archive.Open(path, nil)

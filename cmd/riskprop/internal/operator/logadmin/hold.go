@@ -36,7 +36,7 @@ func (f *forgetter) changeHolds() error {
 }
 
 func (f *forgetter) hold(month string) error {
-	// If the record of forgotten months is damaged, the deletion step reports it.
+	// The error is ignored here: riskprop.Forget reports it before deleting any files.
 	if forgotten, _ := f.party.Forgotten(); forgotten.Has(month) {
 		return errors.New("it has already been forgotten, and can only exist in backups")
 	}
@@ -50,14 +50,14 @@ func (f *forgetter) hold(month string) error {
 	return f.party.Store().Hold(month)
 }
 
-// heldMonth returns a month on hold that the invitation assigns to log or that has a session on
-// log, or "" if there is none.
+// heldMonth returns a month that is on hold and belongs to log, or "" if there is none. A month
+// belongs to log if the invitation says so or if log contains one of the month's sessions.
 func (s *site) heldMonth(ctx context.Context, log *jet.Log, name string) (string, error) {
 	holds, err := s.party.Store().Holds()
 	if err != nil || holds == nil {
 		return "", err
 	}
-	if s.party.Invitation != nil { // applies even if the configuration names a log explicitly
+	if s.party.Invitation != nil { // consult the invitation even if the configuration sets its own log name
 		for _, invited := range s.party.Invitation.Logs(time.Now()) {
 			at := slices.IndexFunc(holds, invited.Contains)
 			if at >= 0 && invited.Name == name && !invited.Replaced {

@@ -31,12 +31,12 @@ type inspector struct {
 	log            string
 	report         *report               // receives stream sizes and problems
 	rosters        []*schema.Roster      // rosters of the current and earlier consortia
-	common         map[string][32]byte   // digests of common-stream heads not yet matched, by subject
+	common         map[string][32]byte   // hashes of common-stream heads not yet seen in a member's stream, by subject
 	order          *headorder.Order      // checks the common stream's causal order
 	taken          time.Time             // when the common stream was read, by the server's clock
 	listed         map[string]schema.Ref // parts listed by the current member's heads but not yet seen
 	unverified     int                   // number of the current member's heads that fail verification
-	ignored        int                   // number of unverifiable heads across all members
+	ignored        int                   // total number of unverifiable heads reported in warnings
 	problems       int
 	harmless       int      // number of problems that a restore repairs
 	unknownWriters []string // authors of unverifiable heads who are not in any roster
@@ -49,7 +49,7 @@ type inspector struct {
 	disordered bool // the common stream violates causal order
 
 	writers   map[string]bool   // members whose streams have heads
-	witnesses map[string]string // maps a member to a peer's head that proves its participation
+	witnesses map[string]string // by member, the subject of a head that proves the member took part
 	lastRound map[string]int    // current member's last non-abort round in each key-generating session
 }
 
@@ -75,9 +75,9 @@ func (x *inspector) problem(format string, args ...any) {
 	}
 }
 
-// finish reports heads found only in the common stream, and fails if anything is damaged. A member
-// without streams is assumed to be new unless a head proves otherwise. Call finish once, after the
-// last stream.
+// finish runs the checks that span streams, and returns an error if the inspection found any
+// problem. A member without streams is assumed to be new unless a head proves otherwise. Call
+// finish once, after the last stream.
 func (x *inspector) finish(what string) error {
 	for _, subject := range slices.Sorted(maps.Keys(x.common)) {
 		x.lost++
@@ -208,8 +208,9 @@ func (x *inspector) checkHead(r bus.Record) {
 	}
 	for slot, ref := range event.Listed() {
 		x.listed[slot.Subject()] = ref
-		// Completing round 0 requires every member's head, so a later part proves that its
-		// recipient participated. Ignore heads written after the backup began.
+		// Round 0 completes only when every member has written a head, so a part of a later round
+		// proves that its recipient wrote one. Skip heads newer than the snapshot of the common
+		// stream.
 		if ref.To != schema.All && slot.Round > 0 && (there || r.Time.Before(x.taken)) {
 			x.witnesses[ref.To] = r.Subject
 		}
@@ -241,9 +242,9 @@ func (x *inspector) checkPart(r bus.Record) {
 	}
 }
 
-// lostParts reports member's missing parts. The last broadcast of a key generation or protocol 6
-// session is exempt: its sender may withhold it until all heads arrive, and the session may end
-// first.
+// lostParts reports the parts that member's heads list but that were not found. In a session that
+// generates a key, the broadcast of member's latest round may be absent: a sender can withhold it
+// until all heads arrive, and the session may end before then.
 func (x *inspector) lostParts(member string) {
 	for subject, ref := range x.listed {
 		slot, _ := schema.ParseSubject(subject) // cannot fail: subject came from Slot.Subject

@@ -20,23 +20,24 @@ const (
 	// minPause and maxPause bound the time between two passes of a keeper.
 	minPause = time.Second
 	maxPause = time.Minute
-	// restRatio throttles passes triggered by new heads: the keeper waits this multiple of the last
-	// planning time.
+	// restRatio limits how often new heads trigger keeper.pass. The keeper first waits restRatio
+	// times as long as it took to compute the last plan.
 	restRatio = 20
 )
 
-// keeper keeps the logs in their planned state, and runs jet.Watch on those that need monitoring.
+// keeper is the main loop of "log watch". It repeatedly computes the desired state of the logs (the
+// plan), applies it, and runs jet.Watch on the logs that need monitoring.
 type keeper struct {
-	site    // copied, because reload replaces its configuration
+	site    // a private copy, because reload replaces the configuration in it
 	watcher *watcher
 
 	latest      atomic.Pointer[[]logspec.Log]
-	hasNewHeads atomic.Bool // a past period's log has new heads and may now be finished
+	hasNewHeads atomic.Bool // a log of past months has new heads, so its last run may have ended
 	rest        time.Duration
 
 	applied   map[string]string // last successfully applied planKey, by log name
 	followers map[string]follower
-	claimed   *jet.Owner // the consortium for which the handle was opened
+	claimed   *jet.Owner // consortium identity with which site.handle was last opened
 }
 
 // follower is a running jet.Watch.
@@ -70,8 +71,8 @@ func (k *keeper) run(ctx context.Context, failed error) {
 		k.follow(ctx, k.logs())
 		text = k.await(ctx, text)
 		failed = k.reload()
-		// Run the pass even if reload failed: a new period may begin under the last readable
-		// edition.
+		// Update the logs even if reload failed, because the previously loaded invitation may
+		// require a log for a new period.
 		failed = errors.Join(failed, k.pass(ctx))
 	}
 }
@@ -102,8 +103,8 @@ func (k *keeper) reload() error {
 	return nil
 }
 
-// renewClaims updates the owner recorded on the watched logs if its keys or invitations have
-// changed.
+// renewClaims updates the owner recorded on the watched logs if the consortium's keys or
+// invitations have changed.
 func (k *keeper) renewClaims(ctx context.Context) error {
 	owner := k.owner()
 	sameKeys := slices.EqualFunc(owner.Keys, k.claimed.Keys, slices.Equal)
@@ -152,8 +153,9 @@ func (k *keeper) pass(ctx context.Context) error {
 	}))
 }
 
-// needsUpdate reports whether the plan must be applied to log. A lost log or stream is left for its
-// follower to report, because an empty replacement would hide the loss.
+// needsUpdate reports whether log must be created or reconfigured to match the plan. It avoids
+// recreating a lost log or stream, because an empty replacement would hide the loss. jet.Watch
+// reports the loss instead.
 func (k *keeper) needsUpdate(log logspec.Log) bool {
 	applied, existed := k.applied[log.Name]
 	switch {
@@ -167,8 +169,8 @@ func (k *keeper) needsUpdate(log logspec.Log) bool {
 	return applied != planKey(log) || log.Shrunk()
 }
 
-// follow starts and stops followers to match plan. A finished log is watched only while it has an
-// error or may be lagging.
+// follow starts and stops the jet.Watch goroutines to match plan. A finished log is watched only
+// while it has an error or its common stream may be missing heads.
 func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 	wanted := make(map[string]logspec.Log)
 	for _, log := range plan {

@@ -141,7 +141,7 @@ type site struct {
 // report is the --json output.
 type report struct {
 	Log      string       `json:"log"`
-	Result   string       `json:"result"` // action taken, "damaged" or "failed"
+	Result   string       `json:"result"` // "damaged", "failed", or the action taken, such as "created"
 	Error    string       `json:"error,omitempty"`
 	Held     string       `json:"held,omitempty"`   // month whose hold prevented deleting the log or its backups
 	Backup   string       `json:"backup,omitempty"` // the folder that was written or read
@@ -242,9 +242,10 @@ func (s *site) openHandle(ctx context.Context) error {
 	return nil
 }
 
-// prepare creates or updates the log and prints the outcome. Lost streams are an error unless
-// repair is set. A recreated stream may not recover its records from disk, so prepare then checks
-// the whole log. Later repairs recheck for such losses.
+// prepare creates or updates the log and prints the outcome. A lost stream is an error unless
+// repair is true. In that case prepare recreates the stream and checks the whole log, because the
+// records may not have survived on disk. It also looks for records that an earlier repair failed to
+// recover.
 func (s *site) prepare(ctx context.Context, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
@@ -297,7 +298,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	if lost || (repair && partsReplaced(log, states)) {
 		refill, cancel := context.WithTimeout(ctx, serverTimeout)
 		defer cancel()
-		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
+		_ = jet.Settle(refill, s.connection, log) // s.check below reports heads that are still missing
 		x := s.inspector()
 		err := s.check(ctx, x)
 		_, hasRemedy := errors.AsType[*jet.Problem](err)
@@ -343,8 +344,8 @@ func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
 	return false
 }
 
-// quotaOf returns the quota for new streams: the largest member quota (0 means unlimited), or the
-// inherited quota if the log is new.
+// quotaOf returns the largest member quota in states, where 0 means unlimited. If states has no
+// parts stream, as for a new log, it returns log.NewQuota.
 func quotaOf(log jet.LogConfig, states []jet.StreamState) int64 {
 	if quota, known := logspec.Quota(log.Name, states); known {
 		return quota

@@ -72,7 +72,8 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 	return errors.Join(errs...)
 }
 
-// live returns the logs that exist or must exist, plus an error if the current log is retired.
+// live returns the logs in plan that are needed or finished, and an error if the current log is
+// retired.
 func (s *site) live(plan []logspec.Log) (logs []logspec.Log, err error) {
 	for _, log := range plan {
 		if log.Live() {
@@ -90,8 +91,8 @@ func (s *site) errRetired(log string) error {
 		"or move that file away if all members want this one back", log, s.party.HeadsFile(log))
 }
 
-// expected returns the logs that exist or should already exist. It warns about missing logs that
-// are upcoming or were skipped.
+// expected returns the logs that should be on the servers now. It warns about absent logs that will
+// be needed later, and about old logs that were lost or never created.
 func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
 	plan, err := s.plan(ctx)
 	if err != nil {

@@ -66,8 +66,8 @@ type backup struct {
 	ui     *ui.UI
 }
 
-// openBackup opens the backup at path. Given a folder of backups, it opens the latest, which must
-// contain the earlier backups' heads.
+// openBackup opens the backup at path. If path is a folder of backups, it opens the latest one
+// after checking that it contains the heads of the earlier ones.
 func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
 	if !isBackup(path) {
 		all, err := backups(path, s.log.Name)
@@ -169,8 +169,8 @@ func (b *backup) inspect(ctx context.Context, x *inspector) error {
 	return nil
 }
 
-// read passes every record in snapshot s to each, then checks the file's size, hash and message
-// count against the manifest.
+// read calls each(r) for every record r in the snapshot of s. It then checks the file's size, hash
+// and message count against the manifest.
 func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) error) (jet.Contents, error) {
 	file, err := b.open(s.file())
 	if errors.Is(err, fs.ErrNotExist) {

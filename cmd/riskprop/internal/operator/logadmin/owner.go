@@ -64,7 +64,8 @@ func (s *site) claim(ctx context.Context) {
 // releases reject unknown manifest fields.
 const ownerFile = "owner.json"
 
-// saveOwner writes the ownerFile into a backup's folder, if the log is in a shared account.
+// saveOwner writes ownerFile into a backup's folder if the log is in a shared NATS account and has
+// a recorded owner.
 func (s *site) saveOwner(ctx context.Context, folder string) error {
 	if !s.party.SharedAccount {
 		return nil

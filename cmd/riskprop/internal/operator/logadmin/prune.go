@@ -29,7 +29,8 @@ type history struct {
 // recordID is a digest of a record's stream, position, subject and data.
 type recordID [sha256.Size]byte
 
-// walk calls each with the ID of every record that h selects from the backup in folder.
+// walk passes the ID of every record of the backup in folder to the callback. It skips parts if
+// h.headsOnly is set.
 func (h history) walk(ctx context.Context, folder string, each func(recordID) error) error {
 	return h.records(ctx, folder, func(stream string, r bus.Record) error {
 		return each(sha256.Sum256(fmt.Appendf(nil, "%s %d %s %x", stream, r.Seq, r.Subject, sha256.Sum256(r.Data))))
@@ -82,7 +83,8 @@ func (s *site) siblings(folder string) ([]string, error) {
 	return slices.DeleteFunc(all, func(other string) bool { return other == folder }), err
 }
 
-// checkLatest returns an error if a sibling backup has a head that is missing from latest.
+// checkLatest returns an error if the backup at the path latest is missing a head found in another
+// backup of the log in the same directory.
 func (s *site) checkLatest(ctx context.Context, latest string) error {
 	earlier, err := s.siblings(latest)
 	if err != nil {
@@ -105,9 +107,9 @@ func (s *site) checkLatest(ctx context.Context, latest string) error {
 	return nil
 }
 
-// prune deletes old backups so that keep remain. It spares those with records missing from latest,
-// and deletes nothing if the log covers a month on hold. Each is renamed before deletion, so an
-// interruption leaves no partial backup.
+// prune deletes the log's oldest backups; keep is the number to retain. It spares backups that are
+// unreadable or have records missing from the latest one, and deletes nothing if the log covers a
+// month on hold. A backup is renamed before deletion, so an interruption leaves no partial backup.
 func (s *site) prune(ctx context.Context, latest, trash string, keep int) error {
 	expired, err := s.siblings(latest)
 	if err != nil {
@@ -163,7 +165,7 @@ func (s *site) remove(folder, trash string) error {
 		return err
 	}
 	if !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !slices.Contains(own, e.Name()) }) {
-		_ = os.Remove(trash) // the empty staging folder still exists if no new backup was written
+		_ = os.Remove(trash) // trash is also the staging folder, and still exists if no backup was written
 		return errors.Join(os.Rename(folder, trash), os.RemoveAll(trash))
 	}
 	rest := folder + ".kept"

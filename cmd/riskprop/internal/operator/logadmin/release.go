@@ -21,8 +21,9 @@ import (
 	"riskprop/schema"
 )
 
-// releaseLogs saves the heads of each log whose months are all forgotten. A member then appends its
-// consent to deletion, which survives in the operator's saved copy of the heads.
+// releaseLogs saves the heads of each log that may be deleted. For a member, it then appends a
+// consent to deletion to that log. The consent is itself a head, so it survives in the heads that
+// the operator saves.
 func (f *forgetter) releaseLogs(ctx context.Context) error {
 	logs := f.candidates()
 	if logs == nil {
@@ -71,7 +72,7 @@ func (f *forgetter) release(ctx context.Context, id *config.Identity, live *jet.
 		outcome.Result, outcome.Month = outcomeKept, found.kept
 		return err
 	}
-	if f.isAuditor() { // banks need no check: they cannot forget an open month
+	if f.isAuditor() { // at a bank, f.erase has already rejected unfinished months
 		outcome.Open = logspec.OpenMonths(ctx, f.party.Invitation, log, live, time.Now())
 	}
 	if outcome.Open != nil {
@@ -83,7 +84,7 @@ func (f *forgetter) release(ctx context.Context, id *config.Identity, live *jet.
 	}
 	outcome.Result = outcomeSaved
 	writes := slices.Contains(log.Members, id.Name)
-	if writes { // the member may have joined after the log was replaced
+	if writes { // a member that joined after the log was replaced has no stream on it
 		writes, err = live.Answers(ctx, []string{id.Name})
 	}
 	if !writes {
@@ -116,7 +117,8 @@ func (f *forgetter) saveHeads(ctx context.Context, live *jet.Log, outcome *logOu
 	return nil
 }
 
-// firstHeads holds the facts from a log's signed first-round heads that affect its deletion.
+// firstHeads summarizes a log's verified round 0 heads, for deciding whether the log may be
+// deleted.
 type firstHeads struct {
 	released []string // members that consented to deletion and have not started a session since
 	kept     string   // a retained month that has a session on the log, or ""

@@ -16,9 +16,9 @@ import (
 const reorderAdvice = "nothing is lost: stop the parties and run riskprop log backup, then stop the servers, " +
 	"move their stores to a safe place, start the servers and run riskprop log restore, which reorders the heads"
 
-// restorable returns the snapshots to restore. It rebuilds the common stream if it is out of order
-// or incomplete, because the servers would copy missing heads member by member, not in causal
-// order.
+// restorable returns the snapshots to restore. If the common stream is out of order or incomplete,
+// it is rebuilt here. The servers would otherwise copy the missing heads one member at a time,
+// breaking causal order.
 func (b *backup) restorable(ctx context.Context, rosters []*schema.Roster) ([]jet.Saved, error) {
 	var saved []jet.Saved
 	var heads [][]bus.Record // heads per stream, starting with the common stream

@@ -63,8 +63,8 @@ func (o RestoreOptions) connect(ctx context.Context, s *site) ([]logspec.Log, er
 	return s.backedUp(string(o.From), plan)
 }
 
-// restoreAll restores logs oldest first, skipping those that already contain their backup's
-// records.
+// restoreAll restores the logs, oldest first. If --from is a folder of backups, it skips logs that
+// already contain their backup's records.
 func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 	logs, err := o.connect(ctx, s)
 	if err != nil {
@@ -148,8 +148,8 @@ func (s *site) contains(ctx context.Context, stored *jet.Stored, b *backup) bool
 	return true
 }
 
-// raiseUnused raises the limit of empty logs to quota. They may have been created after a data
-// loss, with no log to inherit a quota from.
+// raiseUnused raises the per-member storage limit of empty logs to quota. Such logs may have been
+// created after a data loss, when there was no log to inherit a limit from.
 func (s *site) raiseUnused(ctx context.Context, quota int64) error {
 	plan, err := s.plan(ctx)
 	for _, log := range plan {
@@ -186,7 +186,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
 		return fmt.Errorf(
 			"nothing was restored: %w: use an earlier backup, or restore this one anyway with --damaged", err)
-	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // restoring repairs harmless problems
+	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // no warning for repairable problems
 		s.Warn("restoring anyway: %v", err)
 	}
 	saved, err := b.restorable(ctx, x.rosters)

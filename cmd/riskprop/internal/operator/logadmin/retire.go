@@ -70,7 +70,7 @@ func (s *site) consent(ctx context.Context, old string) error {
 		return fmt.Errorf("%s is not a member: only members consent to the deletion of a log", p.Name)
 	}
 	session, note := consentTo(old)
-	// Use a text note, which the operator can read with any release.
+	// Use a plain text note, which every version of riskprop can read.
 	slot, data, err := client.Note(id, s.consortium.Roster(), session, note.Text())
 	if err != nil {
 		return err
@@ -80,7 +80,7 @@ func (s *site) consent(ctx context.Context, old string) error {
 		return err
 	}
 	defer done()
-	// Ignore other errors, because the operator repeats this check before deleting.
+	// Only ErrOtherOwner is fatal here, because the operator repeats this check before deleting.
 	if err := log.Sibling(old).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) {
 		return err
 	}

@@ -45,7 +45,8 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 	}
 	for _, name := range log.Members {
 		u.Say("%-12s heads: %s; parts: %s",
-			name, formatUsage(byName[jet.HeadsStream(log.Name, name)]), formatUsage(byName[jet.PartsStream(log.Name, name)]))
+			name, formatUsage(byName[jet.HeadsStream(log.Name, name)]),
+			formatUsage(byName[jet.PartsStream(log.Name, name)]))
 	}
 	if common, there := byName[log.Name]; there {
 		u.Say("%-12s replicas: %d, led by %s", log.Name, common.Replicas, common.Leader)

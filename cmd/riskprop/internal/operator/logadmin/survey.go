@@ -30,7 +30,8 @@ func newHealthScan() *healthScan {
 		quota: gauges("riskprop_quota_bytes", "Bytes that a member's stream may have.", "log", "stream", "member"),
 		behind: gauges("riskprop_replicas_behind", "Replicas of a stream that lack something, or whose server is gone.",
 			"log", "stream"),
-		certExpiry: gauges("riskprop_certificate_end_timestamp_seconds", "When a server's certificate expires.", "server"),
+		certExpiry: gauges("riskprop_certificate_end_timestamp_seconds", "When a server's certificate expires.",
+			"server"),
 	}
 }
 
@@ -54,7 +55,8 @@ func (s *healthScan) refresh(ctx context.Context, of *site, plan []logspec.Log) 
 			s.certExpiry.WithLabelValues(server).Set(float64(end.Unix()))
 		}
 	}
-	connection, err := jet.Dial(ctx, of.party.Servers, of.credentials) // the watcher reports outages
+	// A connection error is not reported here, because the watcher reports outages.
+	connection, err := jet.Dial(ctx, of.party.Servers, of.credentials)
 	if err != nil {
 		return
 	}
@@ -74,8 +76,8 @@ func (s *healthScan) refresh(ctx context.Context, of *site, plan []logspec.Log) 
 	}
 }
 
-// measure updates the per-stream gauges. It omits the quota of a finished log, which is full by
-// design.
+// measure updates the per-stream gauges. It omits the quotas of a finished log: they have been
+// shrunk to fit the data, so the log would look nearly full.
 func (s *healthScan) measure(log logspec.Log, states []jet.StreamState) {
 	for _, state := range states {
 		s.stored.WithLabelValues(log.Name, state.Name, state.Member).Set(float64(state.Bytes))

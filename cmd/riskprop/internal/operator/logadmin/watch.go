@@ -65,8 +65,8 @@ func (s *site) watch(ctx context.Context) error {
 		return failed
 	}
 	if failed == nil {
-		// Apply --quota only once. Later logs inherit their quota, including any change made by
-		// "log create".
+		// Apply --quota only at startup. A log created later inherits the latest log's quota, which
+		// "log create" may have changed in the meantime.
 		k.log.Quota = 0
 	}
 	s.report = k.report
