@@ -26,8 +26,10 @@ import (
 )
 
 const (
-	maxFooter    = 16 << 20
-	maxPageBytes = 64 << 20 // memory budget in bytes for pages open at once; raised for large files
+	maxFooter = 16 << 20
+	// maxPageBytes is the memory budget for the pages that are open at the same time. Large files
+	// get a larger budget.
+	maxPageBytes = 64 << 20
 )
 
 var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups",
@@ -82,8 +84,8 @@ type pageCheck struct {
 	pages            []io.Reader // unpadded pages of the last chunk checked, if padded is set
 }
 
-// checkChunk validates a column chunk's pages and deducts its dictionary and largest page from the
-// memory budget.
+// checkChunk validates a column chunk's pages. It deducts from p.budget the memory needed for the
+// chunk's dictionary and its largest data page.
 func (p *pageCheck) checkChunk(meta *format.ColumnMetaData, leaf *parquet.Column, rows int64) error {
 	start := cmp.Or(meta.DictionaryPageOffset, meta.DataPageOffset)
 	section := io.NewSectionReader(p.data, start, meta.TotalCompressedSize)
@@ -134,9 +136,11 @@ func (p *pageCheck) checkChunk(meta *format.ColumnMetaData, leaf *parquet.Column
 	return nil
 }
 
-// unpad appends the page whose body is at offset to p.pages, removing the padding if it is
-// plain-encoded. Fastparquet pads each version 1 page with 8 bytes, which parquet-go mistakes for
-// plain values: it warns on stderr or, for INT96, fails.
+// unpad appends a page to p.pages, given its header h and the file offset of its body. It removes
+// the padding from plain-encoded pages.
+//
+// Fastparquet pads each version 1 data page with 8 bytes. parquet-go mistakes these for values, and
+// then prints a warning or, for an INT96 column, fails.
 func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.CompressionCodec) {
 	if h.Type == format.DataPage && h.DataPageHeader.V.Encoding == format.Plain {
 		h.UncompressedPageSize -= 8
@@ -148,9 +152,12 @@ func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.Compre
 	p.pages = append(p.pages, bytes.NewReader(header), io.NewSectionReader(p.data, offset, int64(h.CompressedPageSize)))
 }
 
-// checkPage verifies that a page encodes no more values than its header declares. It returns the
-// extra bytes needed to expand shared prefixes. Like parquet-go, it may panic on truncated data.
-func (p *pageCheck) checkPage(h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64) (int64, error) {
+// checkPage verifies that the page in p.packed encodes no more values than its header declares. For
+// a DELTA_BYTE_ARRAY page, it returns the extra bytes needed to expand the prefix-compressed
+// values. Like parquet-go, it may panic on truncated data.
+func (p *pageCheck) checkPage(
+	h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64,
+) (int64, error) {
 	c := cursor{rest: p.packed}
 	encoding := h.DataPageHeader.V.Encoding
 	size := int(h.UncompressedPageSize)
@@ -316,8 +323,8 @@ const (
 	thriftStruct = 12
 )
 
-// skipThrift skips one Thrift value. It returns false if the value is too deeply nested, too large
-// or of an unsupported type.
+// skipThrift skips one Thrift value. It returns false if the value is nested too deeply, has an
+// unsupported type, or would take too much memory to decode.
 func (c *cursor) skipThrift(kind byte, depth int) bool {
 	ok := depth < 16 && c.cost < 160<<20
 	switch kind {

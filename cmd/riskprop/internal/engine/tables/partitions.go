@@ -47,7 +47,7 @@ func (o Options) withColumns(keys []string) Options {
 	}
 	o.IsHeader = func(row []string) bool { return isHeader(slices.Concat(row, keys)) }
 	o.Headerless = func(row []string) bool { return headerless(slices.Concat(row, keys)) }
-	if isHeader(keys) { // keys alone satisfy isHeader, so it would accept any row
+	if isHeader(keys) { // with keys appended, every row would look like a header
 		o.IsHeader, o.Headerless = nil, tabular.LooksLikeData
 	}
 	return o

@@ -42,16 +42,18 @@ const (
 )
 
 // Table is an open table. For xlsx, Line is the worksheet row number; for Parquet, the header is
-// line 1. Both formats have typed cells; see [tabular.Reader.Kind]. Parquet columns not selected by
-// [tabular.Reader.Use] or [Table.Decode] stay empty. If none is selected, all are decoded.
+// line 1. Both formats have typed cells; see [tabular.Reader.Kind].
+//
+// By default, all Parquet columns are decoded. If [tabular.Reader.Use] selects columns, the others
+// stay empty unless they are passed to [Table.Decode].
 type Table struct {
 	*tabular.Reader
-	Header []string // Reader.Header followed by the partition columns
+	Header []string // Reader.Header, then the partition columns (see Open)
 	Format Format
 	Sheet  string // name of the worksheet being read (xlsx only)
 
 	partition  []string       // the values of the partition columns
-	currencies map[int]string // currency in each cell's number format in the current row, by field
+	currencies map[int]string // currency displayed by each numeric xlsx cell of the current row, by field
 	decoded    []int          // extra fields requested by Decode
 	sheets     []string       // worksheets that may contain rows of the table
 	progress   func() (done, all int)
@@ -148,7 +150,7 @@ func (t *Table) open(file *os.File, o Options) error {
 	case XLSX:
 		return t.openXLSX(file.Name(), data, o)
 	}
-	o.Reopen = func() (io.Reader, error) { // fails for a pipe
+	o.Reopen = func() (io.Reader, error) { // reading from the start again fails if file is a pipe
 		again, _, err := t.unpack(io.NewSectionReader(file, 0, math.MaxInt64))
 		return again, err
 	}
@@ -185,8 +187,9 @@ var errInconsistent = errors.New("inconsistent sizes or counts")
 // localLayout is the layout of a [tabular.LocalTime].
 const localLayout = "2006-01-02T15:04:05.999999999"
 
-// formatFloat formats x, using an exponent if |x| reaches exact, the limit for exactly
-// representable integers. The exponent tells callers that an id may have lost digits.
+// formatFloat formats x. The parameter exact is the magnitude at which the source type starts to
+// round integers. Values that large are written with an exponent, which tells callers that a
+// numeric ID may have lost digits.
 func formatFloat(x, exact float64, bits int) string {
 	if math.Abs(x) >= exact {
 		return strconv.FormatFloat(x, 'E', -1, bits)

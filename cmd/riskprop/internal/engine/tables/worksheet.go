@@ -18,7 +18,7 @@ import (
 
 // xmlPart streams one of a workbook's XML files in bounded memory.
 type xmlPart struct {
-	text    io.LimitedReader // limits the size of each element
+	text    io.LimitedReader // XML input; nextElement resets the read limit
 	decoder *xml.Decoder
 	depth   int
 	size    int
@@ -43,7 +43,8 @@ func (p *xmlPart) token() (xml.Token, error) {
 	return token, err
 }
 
-// nextElement resets the size limit and returns the next start tag at any depth.
+// nextElement returns the next start tag at any depth. It resets the read limit, so that up to
+// tabular.MaxRow bytes can be read before the next call.
 func (p *xmlPart) nextElement() (xml.StartElement, error) {
 	p.text.N = tabular.MaxRow
 	for {
@@ -58,7 +59,8 @@ func (p *xmlPart) nextElement() (xml.StartElement, error) {
 var charEscape = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
 // content reads the rest of a cell or shared string and returns its value (<v>) or text (<t>),
-// omitting phonetic hints. If both are present, it prefers the text only if inline is set.
+// omitting phonetic hints. If both are present, it returns the text if inline is true, and the
+// value otherwise. It also reports whether the cell has a formula.
 func (p *xmlPart) content(inline bool) (text string, formula bool, err error) {
 	var value, runs []byte
 	element, phonetic := "", false
@@ -106,7 +108,7 @@ type worksheet struct {
 	book   *workbook
 	reader *tabular.Reader // nil until the header is known
 	record tabular.Record
-	merged map[int]int // top row of each column's last vertically merged range
+	merged map[int]int // column index to the first row of its last vertically merged range
 }
 
 func (w *worksheet) next() (tabular.Record, error) {
@@ -130,7 +132,7 @@ func (w *worksheet) next() (tabular.Record, error) {
 	}
 }
 
-// addMerged records a range such as A2:A5 if it spans rows.
+// addMerged records a range of merged cells, such as A2:A5, if it spans several rows.
 func (w *worksheet) addMerged(cells string) {
 	first, last, _ := strings.Cut(cells, ":")
 	column, top, err := excelize.CellNameToCoordinates(first)
@@ -139,8 +141,9 @@ func (w *worksheet) addMerged(cells string) {
 	}
 }
 
-// checkMerged rejects data cells merged across rows, because all but the first look filled but are
-// empty. It must run last, as a sheet lists merged ranges after its rows.
+// checkMerged returns an error if a column in use has data cells merged across rows. A spreadsheet
+// shows the value across all these rows, but stores it only in the first. Call checkMerged after
+// reading all rows, because a sheet lists its merged ranges at the end.
 func (w *worksheet) checkMerged() error {
 	for field, name := range w.reader.Header {
 		if row := w.merged[field]; row > w.reader.HeaderLine && w.reader.Uses(field) {
@@ -229,7 +232,8 @@ func (b *workbook) value(raw, cellType, style string) (string, tabular.Kind, err
 func (b *workbook) number(x float64, format numberFormat) (string, tabular.Kind, error) {
 	const afterYear9999 = 2958466
 	if format.date && x >= 0 && x < afterYear9999 {
-		// Excelize rounds to seconds, which would move 23:59:59.9 into the next day.
+		// Convert the time of day separately: excelize rounds to seconds, which would move
+		// 23:59:59.9 into the next day.
 		days, fraction := math.Modf(x)
 		when, err := excelize.ExcelDateToTime(days, b.date1904)
 		when = when.Add(time.Duration(fraction * float64(24*time.Hour))).Round(time.Millisecond)

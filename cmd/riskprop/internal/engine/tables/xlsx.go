@@ -25,9 +25,10 @@ const (
 	maxRatio    = 100 // maximum compression ratio, beyond the first maxMetadata bytes
 )
 
-// workbook is an xlsx file. Excelize reads its sheet list and styles. The cells are streamed by
-// [worksheet], because excelize's iterator hides their types, treats an XML error as the end of the
-// sheet, and copies large sheets to the temporary directory.
+// workbook is an xlsx file: a ZIP archive whose entries are called parts. Excelize reads its sheet
+// list and styles. The cells are streamed by [worksheet], because excelize's iterator hides cell
+// types, treats an XML error as the end of the sheet, and copies large sheets to the temporary
+// directory.
 type workbook struct {
 	parts    map[string]*zip.File // archive entries, keyed by lower-case name
 	sheets   []sheet
@@ -75,7 +76,9 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 			continue
 		}
 		fits := err == nil && o.IsHeader != nil && o.IsHeader(w.reader.Header)
-		if fits || err != nil || len(w.reader.Header) > 2 { // narrower sheets are assumed to be cover pages or queries
+		// A sheet with only one or two columns and no recognized header is assumed to hold a cover
+		// page or a query, not table rows.
+		if fits || err != nil || len(w.reader.Header) > 2 {
 			t.sheets = append(t.sheets, s.name)
 		}
 		if o.Sheet != "" && !named {
@@ -133,7 +136,7 @@ func (b *workbook) open(data *io.SectionReader) (err error) {
 	return b.readMetadata(main)
 }
 
-// metadata reads the named part into memory. It returns nil if the part does not exist.
+// metadata reads the named archive entry into memory. It returns nil if there is no such entry.
 func (b *workbook) metadata(name string) ([]byte, error) {
 	if b.parts[name] == nil {
 		return nil, nil
@@ -152,8 +155,9 @@ func (b *workbook) metadata(name string) ([]byte, error) {
 	return text, nil
 }
 
-// relationships returns the parts referenced by the named part, or by the archive root if name is
-// empty. Each is keyed both by type ("styles") and by type plus id ("worksheetrId1").
+// relationships returns the names of the archive entries that the named entry refers to. An empty
+// name selects the archive root. Each result appears under two keys: the relationship type
+// ("styles"), and the type followed by the relationship ID ("worksheetrId1").
 func (b *workbook) relationships(name string) (map[string]string, error) {
 	folder, base := path.Split(name)
 	text, err := b.metadata(folder + "_rels/" + base + ".rels")
@@ -287,8 +291,8 @@ func (b *workbook) readStrings(name string) error {
 	return err
 }
 
-// openPart opens the named part, failing if it exceeds limit bytes uncompressed. Package zip
-// enforces the declared size.
+// openPart opens the named archive entry. It fails if the declared uncompressed size exceeds limit
+// bytes or the compression ratio is too high. Package zip rejects data beyond the declared size.
 func (b *workbook) openPart(name string, limit uint64) (*xmlPart, error) {
 	f := b.parts[name]
 	if f == nil {
@@ -303,7 +307,7 @@ func (b *workbook) openPart(name string, limit uint64) (*xmlPart, error) {
 	if size > maxMetadata+maxRatio*f.CompressedSize64 || b.unpacked > maxMetadata+maxRatio*b.packed {
 		return nil, fmt.Errorf("the workbook unpacks to more than %d times its size: export the table as CSV", maxRatio)
 	}
-	text, err := f.Open() // holds only memory, so it need not be closed
+	text, err := f.Open() // the reader holds no OS resources, so it need not be closed
 	if err != nil {
 		return nil, damaged(err)
 	}

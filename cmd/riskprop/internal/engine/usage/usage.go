@@ -28,15 +28,15 @@ func Peak() int64 {
 	return peak
 }
 
-// ResetPeak returns unused memory to the OS and resets Peak. The reset works only on Linux, and
-// requires root if the process is not dumpable.
+// ResetPeak releases unused memory to the OS and resets the value reported by Peak. The reset works
+// only on Linux, and requires root if the process is not dumpable (see PR_SET_DUMPABLE).
 func ResetPeak() {
 	debug.FreeOSMemory()
 	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0)
 }
 
 // Of returns an exited child's CPU time in seconds and peak resident set size in bytes. On Linux,
-// peak is at least this process's own peak when it started the child.
+// peak is at least the parent's peak at the time the child was started. On Windows, peak is 0.
 func Of(child *os.ProcessState) (cpu float64, peak int64) {
 	return (child.UserTime() + child.SystemTime()).Seconds(), largest(child)
 }

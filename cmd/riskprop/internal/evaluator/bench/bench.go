@@ -17,8 +17,9 @@ import (
 	"riskprop/party/plain"
 )
 
-// maxError is the rounding tolerance for scores. maxAlertError, the tolerance for alerts, is larger
-// because near ties may be broken either way.
+// maxError is the largest accepted difference between a score and the plaintext result.
+// maxAlertError applies instead with --alert-share. It is larger because either of two accounts
+// with nearly equal scores may become an alert.
 const maxError, maxAlertError = 1e-8, 1e-3
 
 // bench holds the state of a running benchmark.
@@ -62,8 +63,8 @@ func (o *Options) run(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*be
 	return b, nil
 }
 
-// makeDir creates the working directory, or returns "" if none is needed. remove deletes the
-// directory if it is temporary.
+// makeDir creates the working directory, or returns "" if none is needed. The returned function
+// deletes the directory if it is temporary.
 func (o *Options) makeDir() (dir string, remove func() error, err error) {
 	remove = func() error { return nil }
 	switch {
@@ -142,9 +143,10 @@ func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
 		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: float64(b.plan.quota) / 1e9})
 }
 
-// checkSpace returns an error if a server in b.dir could not reserve the banks' quotas.
+// checkSpace returns an error if the disk that holds b.dir has too little free space for the NATS
+// server to reserve every bank's log quota.
 func (b *bench) checkSpace() error {
-	const heads = 65 << 20 // per bank: 64 MiB for its stream of heads, 1 MiB for files
+	const heads = 65 << 20 // extra space per bank: 64 MiB for its stream of head records, 1 MiB for files
 	size := int64(len(b.banks)) * (b.plan.quota + heads)
 	if b.Keep != "" {
 		return folders.CheckLogSpace(b.dir, "--keep", size)

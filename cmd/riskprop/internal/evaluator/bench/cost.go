@@ -11,7 +11,7 @@ import (
 // phase describes a phase of a propagation.
 type phase struct {
 	label string // display name
-	// accounts and edges count the phase's passes over all accounts and all edges.
+	// accounts and edges are the number of times the phase processes each account and each edge.
 	accounts, edges int
 }
 

@@ -15,9 +15,9 @@ import (
 	"riskprop/schema"
 )
 
-// samples holds the account counts of the two runs that an estimate measures. CPU time and traffic
-// are extrapolated linearly, as a fixed cost plus a cost per account. Wall-clock time is not
-// extrapolated, since it depends on the machine's other load.
+// samples holds the account counts of the two propagations that --estimate measures. CPU time and
+// traffic are extrapolated linearly, as a fixed cost plus a cost per account. The measured
+// wall-clock time is not used, since it depends on other load on the machine.
 var samples = [2]int{6_000, 29_000}
 
 // otherAccounts is the number of non-bank NATS accounts: the operator's, the auditor's, and two
@@ -35,7 +35,7 @@ type estimateReport struct {
 	Iterations   int     `json:"iterations"`
 	Samples      [2]int  `json:"measured_accounts"`
 	Seconds      float64 `json:"seconds"`           // duration with all parties and the server on this machine
-	CPU          float64 `json:"cpu_seconds"`       // CPU time per party, without workers
+	CPU          float64 `json:"cpu_seconds"`       // CPU time per party if no work is offloaded to workers
 	Processors   int     `json:"processors"`        // processors per bank
 	Alone        float64 `json:"computing_seconds"` // a party's compute time on a dedicated machine
 	Serial       float64 `json:"serial_seconds"`    // single-threaded portion of Alone
@@ -43,20 +43,20 @@ type estimateReport struct {
 	Server       int64   `json:"server_peak_bytes"`
 	Log          int64   `json:"log_bytes"`           // total bytes written by all parties
 	Read         int64   `json:"read_bytes"`          // maximum bytes read by one party
-	Key          int64   `json:"key_bytes,omitempty"` // mean bytes a party writes to generate a key (protocol 6)
+	Key          int64   `json:"key_bytes,omitempty"` // mean key generation bytes per party (--alert-share only)
 
-	Growth     float64 `json:"row_cost_factor"` // CPU time per data row, relative to the larger sample
+	Growth     float64 `json:"row_cost_factor"` // estimated CPU time per input row, relative to the larger sample run
 	Workers    int     `json:"workers"`         // workers per bank, each as powerful as the bank's machine
 	Line       float64 `json:"line_mbit"`
 	RoundTrip  float64 `json:"round_trip_seconds"`
 	Transfer   float64 `json:"transfer_seconds"`        // a party's upload time plus download time
 	Session    float64 `json:"session_seconds"`         // duration if each bank has its own machine, link and workers
-	Overlapped float64 `json:"overlapped_seconds"`      // like Session, but with unlimited read-ahead
-	Limit      int64   `json:"overlapped_memory_limit"` // GOMEMLIMIT needed to achieve Overlapped
+	Overlapped float64 `json:"overlapped_seconds"`      // like Session, if parties can prefetch messages without limit
+	Limit      int64   `json:"overlapped_memory_limit"` // GOMEMLIMIT needed to finish in Overlapped seconds
 
 	Month *monthEstimate `json:"month"`
 
-	overheadCPU float64 // portion of CPU spent before and after the rounds
+	overheadCPU float64 // portion of the CPU field spent before and after the protocol rounds
 }
 
 // estimate measures small sample runs and prints the extrapolated cost of a propagation and a
@@ -65,7 +65,9 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err := o.checkEstimate(); err != nil {
 		return err
 	}
-	sample := *o // the samples share a key, because read times vary widely between keys
+	// Measure both sizes in one benchmark so that, without --alert-share, they use the same key.
+	// The time to load a key varies widely from one key to another.
+	sample := *o
 	sample.Accounts = samples[1]
 	sample.Transactions = int(float64(o.Transactions) * float64(samples[1]) / float64(o.Accounts))
 	sample.Scale = samples[:]
@@ -109,8 +111,9 @@ func (o *Options) checkEstimate() error {
 	return nil
 }
 
-// extrapolate scales each cost linearly from the two measured runs to o.Accounts. The CPU time per
-// data row also grows, in proportion to rows^rowExponent.
+// extrapolate estimates the cost for o.Accounts accounts by linear extrapolation from the two
+// measured runs. The CPU time for processing input data grows faster: its cost per row is taken to
+// be proportional to rows^rowExponent.
 func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateReport {
 	small := measured.Runs[0]
 	large := measured.Runs[1]
@@ -137,8 +140,8 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		Workers: o.Workers, Line: cmp.Or(o.Line, defaultLine), RoundTrip: o.RoundTrip.Seconds(),
 	}
 	sampled := small.Rounds.plus(large.Rounds)
-	// The length of a key search is random, so apply the measured CPU time per byte to an average
-	// search.
+	// Key generation is a random search, so the measured runs may be atypical. Multiply their CPU
+	// time per byte by the bytes that an average key generation writes.
 	if k := measured.Keygen; k != nil {
 		both := k.Runs[0].plus(k.Runs[1].cost)
 		sampled = sampled.plus(both)
@@ -164,14 +167,14 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 	return e
 }
 
-// computeSeconds converts cpu seconds of work, of which serial seconds are single-threaded, to
-// wall-clock time on a bank's machine.
+// computeSeconds converts CPU time to wall-clock time on a bank's machine. cpu is the total in
+// seconds, and serial is its single-threaded portion.
 func (e *estimateReport) computeSeconds(cpu, serial float64) float64 {
 	return serial + (cpu-serial)/float64(e.Processors)
 }
 
-// bankSize returns one bank's expected size in a random network. Most transactions appear at two
-// banks.
+// bankSize returns one bank's expected numbers of accounts and transactions in a random payment
+// network. A transaction between two banks is counted at both.
 func (o *Options) bankSize() (accounts, transactions int) {
 	return o.Accounts / o.Banks, o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks)
 }
@@ -179,7 +182,7 @@ func (o *Options) bankSize() (accounts, transactions int) {
 // partyMemory estimates the peak memory of a party in a random network.
 func (o *Options) partyMemory() int64 {
 	accounts, edges := o.bankSize()
-	// Probability that a given account makes a payment to this bank.
+	// Probability that a given account makes at least one payment to the party's bank.
 	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
 	scores := int(pays * float64(o.Accounts-accounts))
 	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits))

@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	peerAccounts    = 100  // accounts at each peer bank
+	peerAccounts    = 100  // accounts at each member bank other than the measured bank
 	peerPayments    = 2000 // monthly payments between each peer and the measured bank
 	reportsPerMonth = 20
-	// minMonthAccounts is large enough that no account is reported twice across all months.
+	// minMonthAccounts is the minimum number of accounts for --only month. It is large enough that
+	// the generated labels never report the same account twice.
 	minMonthAccounts = (maxHistory + 3) * reportsPerMonth
 
 	outsideBank = 99 // index of the non-member bank
@@ -40,8 +41,9 @@ type account struct{ bank, number int }
 
 func (a account) id() string { return fmt.Sprintf("BK%02d-%012d", a.bank, a.number) }
 
-// writeExport writes bank's payments for month to file. It streams them, because a child process's
-// reported peak memory includes its parent's.
+// writeExport writes a bank's payments for one month to file as CSV. It streams the rows to keep
+// this process small, because the parent's peak memory would inflate the peak reported for its
+// child processes.
 func (o *Options) writeExport(file io.Writer, bank, month int) error {
 	out := bufio.NewWriter(file)
 	name, days := monthName(month), lastDay(month).Day()
@@ -80,8 +82,9 @@ func (o *Options) writeExport(file io.Writer, bank, month int) error {
 	return out.Flush()
 }
 
-// labels returns a labels.csv with reportsPerMonth reported accounts for each training month before
-// month. current is the number to add for month itself.
+// labels returns the contents of labels.csv for the given month. It marks reportsPerMonth accounts
+// as reported in each preceding training month. The parameter current is the number of accounts
+// reported in the month itself.
 func (o *Options) labels(month, current int) []byte {
 	text := []byte("id,label,date\n")
 	for i := (month - o.history()) * reportsPerMonth; i < month*reportsPerMonth+current; i++ {

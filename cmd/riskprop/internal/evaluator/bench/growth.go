@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	probeRows  = 4_000_000 // maximum accounts plus transactions in rowExponent's larger network
-	probeRatio = 16        // size ratio of rowExponent's two networks
+	probeRows  = 4_000_000 // maximum accounts plus transactions in rowExponent's larger dataset
+	probeRatio = 16        // size ratio of the two datasets that rowExponent reads
 )
 
-// rowExponent measures the exponent x such that CPU time per row grows as rows^x. The sample runs
-// are too small to show this: their tables fit in the CPU caches and their sorts are shallow.
-// Reading a ledger is cheap enough to measure at a larger size, so it serves as a proxy for all
-// data processing.
+// rowExponent measures the exponent x such that CPU time per input row grows as rows^x. The sample
+// propagations are too small to show this growth: their tables fit in the CPU caches, and sorting
+// takes few comparisons per row. Reading a ledger is cheap enough to measure at a larger size, so
+// it serves as a proxy for all data processing.
 func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 	scale := min(1, probeRows/float64(o.Accounts+o.Transactions))
 	banks, spent := make(map[int]exampledata.Folder), make(map[int]float64)

@@ -33,8 +33,8 @@ type monthReport struct {
 	Explain      commandCost `json:"explain"`
 }
 
-// monthRunner runs riskprop monthly at every bank and measures the first bank. The others are tiny,
-// so that it has the machine to itself outside the rounds.
+// monthRunner runs riskprop monthly at every bank and measures the first bank. The other banks have
+// very little data, so they barely compete with it for the CPU outside the protocol rounds.
 type monthRunner struct {
 	*bench
 	cluster  *cluster.Cluster
@@ -68,7 +68,8 @@ func (b *bench) measureMonth(ctx context.Context) error {
 	return m.measureCommands(ctx, month, r)
 }
 
-// invite gives every bank its mapping, and the terms of the monthly session.
+// invite gives every bank a mapping.yaml for its exports and an invitation with the terms of the
+// monthly session.
 func (m *monthRunner) invite(ctx context.Context) error {
 	codes := "version: 1\nzone: UTC\nbanks:\n"
 	for i, bank := range m.banks {
@@ -82,11 +83,11 @@ func (m *monthRunner) invite(ctx context.Context) error {
 	return m.cluster.Invite(ctx, session, codes)
 }
 
-// path joins parts to the measured bank's home directory.
+// path returns a path within the measured bank's home directory.
 func (m *monthRunner) path(parts ...string) string { return m.cluster.Home(m.banks[0], parts...) }
 
-// writeInputs writes any missing exports up to and including month, and the labels known when month
-// starts.
+// writeInputs writes any missing exports up to and including the given month, and the labels known
+// at the start of that month.
 func (m *monthRunner) writeInputs(ctx context.Context, month int) error {
 	for ; m.exported <= month; m.exported++ {
 		m.ui.Show("  generating the exports of %s …", monthName(m.exported))
@@ -135,8 +136,8 @@ func (m *monthRunner) monthly(ctx context.Context, month int) (all commandCost, 
 	return all, rounds, nil
 }
 
-// measureCommands measures three commands on a finished month: prepare, monthly with one new label,
-// and explain.
+// measureCommands measures three riskprop commands on a finished month: "prepare", "monthly" after
+// one label is added, and "explain".
 func (m *monthRunner) measureCommands(ctx context.Context, month int, r *monthReport) (err error) {
 	run := func(args ...string) (commandCost, error) {
 		m.ui.Show("  running %s …", args[0])

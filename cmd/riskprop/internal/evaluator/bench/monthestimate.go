@@ -11,9 +11,9 @@ import (
 	"riskprop/party/human"
 )
 
-// monthSamples holds the bank sizes, in accounts, at which an estimate measures monthly runs. Even
-// the smaller reaches the limits on training examples, alert reasons and cases (100), so these
-// costs do not affect the extrapolated cost per account.
+// monthSamples holds the bank sizes, in accounts, at which --estimate measures monthly runs. Both
+// are large enough to reach the caps on training examples, alert explanations and cases (100). The
+// capped work is thus equal in both runs, and does not inflate the estimated cost per account.
 var monthSamples = [2]int{10_000, 25_000}
 
 // monthEstimate is the estimated cost of a bank's monthly run. Local work is everything outside the
@@ -42,7 +42,7 @@ func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Log
 		sample := Options{
 			Only: onlyMonth, Estimate: true, History: o.History, Seed: o.Seed, Repeat: 1,
 			Accounts: size, Transactions: int(float64(size) * density),
-			Banks: 3, KeyBits: 256, Iterations: 1, // minimal, since the rounds' cost is subtracted
+			Banks: 3, KeyBits: 256, Iterations: 1, // keep the rounds cheap; their cost is subtracted below
 		}
 		b, err := sample.run(ctx, u, logger)
 		if err != nil {
@@ -53,15 +53,18 @@ func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Log
 	return local, nil
 }
 
-// extrapolateMonth estimates a monthly run by scaling up the sampled CPU times in local and adding
-// the rounds estimated in e.
+// extrapolateMonth estimates the cost of a monthly run. It scales up local, the CPU times returned
+// by sampleMonths, and adds the cost of the protocol rounds from e.
 func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent float64) *monthEstimate {
 	accounts, transactions := o.bankSize()
 	small, large := local[0], local[1]
-	size := float64(max(accounts, transactions/maxDensity)) // equivalent account count at the samples' density
+	// The samples have at most maxDensity payments per account, so treat a bank with more payments
+	// as if it had more accounts.
+	size := float64(max(accounts, transactions/maxDensity))
 	growth := math.Pow(size/float64(monthSamples[1]), exponent)
 	steps := (growth*size - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
-	// Local work includes the session's startup and shutdown, so their cost is a lower bound.
+	// The work outside the rounds includes the session's startup and shutdown, so it costs at least
+	// e.overheadCPU.
 	cpu := max(e.overheadCPU, large+steps*max(0, large-small))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
 		Memory: max(e.Memory, memory.Month(accounts, transactions))}

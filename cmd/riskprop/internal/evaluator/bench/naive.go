@@ -18,8 +18,9 @@ import (
 	"riskprop/party/propagate"
 )
 
-// sampleSize is the number of accounts sampled for three banks. The sample shrinks with more banks,
-// since each partially decrypts every score.
+// sampleSize is the number of accounts on which the naive implementation is timed if there are
+// three banks. With more banks the sample is smaller, since each bank partially decrypts every
+// score.
 const sampleSize = 16
 
 // naiveReport is the naive implementation's estimated CPU time, summed over all parties.
@@ -96,9 +97,9 @@ func sizeOf(in *folders.Input, updates int) size {
 	return size{in.Accounts(), in.Edges(), len(in.Ledgers), updates, len(sent)}
 }
 
-// estimate returns the naive implementation's CPU seconds per phase. All initial scores are
-// encrypted. Each iteration rerandomizes the scores sent to other banks, except the last, which
-// rerandomizes all scores because all are decrypted.
+// estimate returns the naive implementation's CPU seconds per phase. It assumes that all initial
+// scores are encrypted, and that each iteration rerandomizes the scores sent to other banks. The
+// last iteration rerandomizes every score, because they are all decrypted next.
 func (n size) estimate(each operations) map[string]float64 {
 	accounts, update := float64(n.accounts), float64(n.edges+n.accounts)*each.Weigh
 	return map[string]float64{
@@ -146,7 +147,8 @@ type row struct {
 	want    float64 // expected score after one iteration, computed in plaintext
 }
 
-// choose samples count evenly spaced accounts, with their incoming payments in the first period.
+// choose fills s.rows with evenly spaced accounts and their incoming payments in the first period.
+// count is the number of accounts to select.
 func (s *sample) choose(in *folders.Input, t *terms, count int) {
 	s.scores = make(map[ledger.Endpoint]float64)
 	results := plain.Propagate(in.Ledgers, t.Delta[:1], 1)

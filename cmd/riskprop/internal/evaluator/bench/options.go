@@ -174,7 +174,7 @@ func (o *Options) plan() (*plan, error) {
 		p.datasets = append(p.datasets, data)
 	}
 	if o.Scale != nil {
-		p.datasets = p.datasets[1:] // with --scale, --accounts only sets the transactions per account
+		p.datasets = p.datasets[1:] // with --scale, --accounts only sets the ratio of transactions to accounts
 	}
 	model := flags.Model{Iterations: o.Iterations}
 	if err := model.Delta.UnmarshalText([]byte(delta)); err != nil {
@@ -208,8 +208,9 @@ type terms struct {
 	AlertShare float64
 }
 
-// quota returns a generous per-bank log quota in bytes. A party that exhausts its quota waits for
-// an operator, and a benchmark has none.
+// quota returns the number of bytes that each bank may write to the log. It is generous, because a
+// party that exhausts its quota waits for an operator to intervene, and a benchmark runs
+// unattended.
 func (o *Options) quota(p *plan) int64 {
 	const tags = 128 // bytes written per transaction, by both banks combined
 	banks, ciphertext := float64(o.Banks), float64(o.KeyBits)/4
@@ -227,7 +228,7 @@ func (o *Options) quota(p *plan) int64 {
 		keys *= 2
 	}
 	bytes += keys
-	margin := min(1e9, bytes+20e6) // allow for a long key search and per-record overhead
+	margin := min(1e9, bytes+20e6) // allow for an unusually long key generation and per-record overhead
 	return int64(bytes + margin)
 }
 

@@ -17,7 +17,8 @@ import (
 	"riskprop/party/riskprop"
 )
 
-const grace = 24 * time.Hour // long enough that slow parties do not time out
+// grace is the grace period of benchmark sessions. It is long so that slow parties do not time out.
+const grace = 24 * time.Hour
 
 // processes runs a server and every party as processes of the riskprop binary.
 type processes struct {
@@ -34,8 +35,10 @@ func (r *processes) generateKey(ctx context.Context, session string) (*measureme
 }
 
 func (r *processes) propagate(ctx context.Context, session string, _ *folders.Input) (*measurement, error) {
-	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeySession: r.keySession, AlertShare: r.terms.AlertShare,
-		Periods: int(r.terms.Propagate.Periods), Iterations: len(r.terms.Delta), Delta: delta})
+	m, outcomes, err := r.run(ctx, cluster.SessionConfig{
+		ID: session, KeySession: r.keySession, AlertShare: r.terms.AlertShare,
+		Periods: int(r.terms.Propagate.Periods), Iterations: len(r.terms.Delta), Delta: delta,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +103,7 @@ type commandCost struct {
 	Peak    int64   `json:"peak_bytes"` // peak memory of the largest single process
 }
 
-// runTimed runs the processes concurrently and returns the cost of the first.
+// runTimed runs the processes concurrently and returns the cost of all[0].
 func runTimed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (commandCost, error) {
 	if err := c.RunAll(ctx, all...); err != nil {
 		return commandCost{}, err

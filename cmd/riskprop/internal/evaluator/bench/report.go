@@ -27,11 +27,11 @@ type Report struct {
 	Keygen     *keygenReport `json:"key_generation,omitempty"`
 	Runs       []runReport   `json:"propagations,omitempty"`
 	Month      *monthReport  `json:"month,omitempty"`  // one bank's monthly costs
-	Server     *serverUsage  `json:"server,omitempty"` // nil if the server ran in-process
+	Server     *serverUsage  `json:"server,omitempty"` // nil if the server ran in-process, or with --only month
 	Naive      *naiveReport  `json:"naive,omitempty"`  // naive implementation compared with the last propagation
 	Seconds    float64       `json:"seconds"`          // duration of the whole benchmark
 
-	meanKey int // mean bytes a party writes to generate a key; set only for protocol 6 estimates
+	meanKey int // mean bytes a party writes for key generation; set only by --estimate with --alert-share
 }
 
 // keygenReport lists the measured key generations.
@@ -71,7 +71,7 @@ type phaseReport struct {
 	Phase string `json:"phase"`
 	label string
 	cost
-	Accounts float64 `json:"accounts_per_second,omitempty"` // accounts are counted once per iteration
+	Accounts float64 `json:"accounts_per_second,omitempty"` // throughput, counting each account once per iteration
 	Edges    float64 `json:"edges_per_second,omitempty"`
 }
 

@@ -42,8 +42,8 @@ func (m *measurement) rounds() cost {
 	return sum
 }
 
-// takeKey removes the key generation phase of a protocol 6 session from m and returns it as a
-// separate measurement.
+// takeKey removes the key generation phase from m and returns it as a separate measurement. It is
+// used for propagations that generate their own key (protocol 6 and later).
 func (m *measurement) takeKey() *measurement {
 	key := m.phases[schema.Keygen]
 	delete(m.phases, schema.Keygen)
@@ -57,8 +57,8 @@ type serverUsage struct {
 	Peak int64   `json:"peak_bytes"`
 }
 
-// sharedKey is a public key with every party's secret share, sorted by bank. A real deployment
-// never holds them together.
+// sharedKey is a public key with every party's secret share, sorted by bank. In a real deployment,
+// the shares are never in one place.
 type sharedKey struct {
 	*paillier.Key
 	shares []*big.Int
