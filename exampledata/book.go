@@ -22,8 +22,9 @@ const noBank = -1
 // book accumulates the CSV files of all banks.
 type book []Folder
 
-// newBook returns a book whose files contain only headers. If labelled is true, it adds labels.csv,
-// the columns own_funds and kind, and the transaction columns named in more.
+// newBook returns a book whose files contain only headers. If labelled is true, each bank also gets
+// a labels file, an own_funds column for accounts and a kind column for transactions. The more
+// argument then names extra transaction columns.
 func newBook(banks []string, labelled bool, more ...string) book {
 	b := make(book, len(banks))
 	for i, bank := range banks {
@@ -59,8 +60,9 @@ func (b book) open(bank, number, score int) account {
 	return a
 }
 
-// pay appends a payment once to the file of each participating bank involved. kind is empty unless
-// the book is labelled; more holds the values of any extra columns.
+// pay appends a payment to the transactions file of each participating bank involved. A payment
+// within one bank is written once. kind must be empty if the book has no kind column. The more
+// argument holds the values of any extra columns.
 func (b book) pay(period int, from, to account, cents int, kind string, more ...string) {
 	for i, bank := range [2]int{to.bank, from.bank} {
 		if bank == noBank || bank == len(b) || (i == 1 && bank == to.bank) {
@@ -87,7 +89,7 @@ func appendEuros(line []byte, cents int) []byte {
 	return append(line, strconv.Itoa(100 + cents%100)[1:]...)
 }
 
-// AccountID returns the ID of an account.
+// AccountID returns the ID for a bank name and account number, such as NL-ALICE-0017.
 func AccountID(bank string, number int) string {
 	return fmt.Sprintf("NL-%s-%04d", strings.ToUpper(bank), number)
 }

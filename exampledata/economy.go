@@ -12,10 +12,10 @@ const (
 	minAccounts = 100
 )
 
-// Size is the size of a labelled network, and its seed.
+// Size holds the dimensions and random seed of a generated [Network].
 type Size struct {
 	Banks    int // 3 to 31
-	Accounts int // total across all banks, at least 100
+	Accounts int // total across the participating banks, at least 100
 	Seed     uint64
 }
 
@@ -48,12 +48,12 @@ type economy struct {
 	offices, hubs, firms, savings, people, launderers []int // account indices; offices pay pensions and benefits
 	ranks                                             zipf  // size distribution of the firms
 
-	// stable draws long-term relationships, such as a person's employer. It restarts from the same
-	// seed each month, so the number of draws from it must not depend on the main RNG. Generate
-	// uses one RNG for both.
+	// stable is the RNG for long-term relationships, such as a person's employer. Months reseeds it
+	// identically each month to reproduce them, so the number of values drawn from it must not
+	// depend on the main RNG. Generate sets stable to the main RNG.
 	stable  rng
 	dormant []int  // accounts without payments, unless a scheme uses them
-	rings   []ring // the schemes of the current month
+	rings   []ring // laundering schemes active in the current month
 }
 
 // rng extends rand.Rand with helpers for random choices.
@@ -99,7 +99,7 @@ func (w World) newEconomy(size Size) (*economy, error) {
 	return g, nil
 }
 
-// finish scores the accounts, and sorts the payments.
+// finish assigns the initial scores and sorts the payments by day.
 func (g *economy) finish() {
 	g.assignScores()
 	slices.SortStableFunc(g.payments, func(a, b payment) int { return cmp.Compare(a.day, b.day) })

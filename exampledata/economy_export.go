@@ -13,7 +13,8 @@ type Layout struct {
 	Days    bool // add the columns day (0 to 27) and count (always 1)
 
 	// Reported is the fraction of each bank's launderers to mark as reported, from 0 to 1. If it is
-	// positive, they get the label "reported" and score 1, and all other accounts get score 0.
+	// positive, the chosen accounts get the label "reported" and score 1, and all other accounts
+	// get score 0.
 	Reported float64
 	Whole    bool   // apply Reported to whole schemes instead of individual accounts
 	Seed     uint64 // seed for choosing the reported accounts

@@ -54,7 +54,7 @@ func (g *economy) launder() {
 // scheme.
 func (g *economy) runScheme(s shape, layers [][]int) {
 	day := g.IntN(14)
-	held := make(map[int]int) // cents, by account
+	held := make(map[int]int) // cents that each account has received in this scheme
 	seen := g.chance(g.Placed)
 	for i, layer := range layers {
 		for _, a := range layer {

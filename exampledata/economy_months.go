@@ -69,8 +69,8 @@ func (w World) Months(size Size, s Series) ([]Month, error) {
 	return months, nil
 }
 
-// renewRings reruns a random subset of last month's schemes, then adds new ones until the number of
-// accounts involved reaches launderers.
+// renewRings reruns a random subset of last month's laundering schemes, then adds new ones until
+// the schemes involve at least the given number of launderers.
 func (g *economy) renewRings(launderers int) {
 	for i := range g.accounts {
 		g.accounts[i].role = ""
@@ -87,7 +87,9 @@ func (g *economy) renewRings(launderers int) {
 
 // recruit builds a new scheme from accounts that do not belong to one yet.
 func (g *economy) recruit() ring {
-	const maxDraws = 10_000 // after this many draws, assume the bank has no free accounts and use any bank
+	// With OneBank, a layer that is still incomplete after maxDraws attempts accepts accounts at
+	// any bank.
+	const maxDraws = 10_000
 	r := ring{shape: shapes()[g.IntN(len(shapes()))]}
 	bank := g.accounts[g.pick(g.people)].bank
 	for _, width := range r.widths(g.Rand) {

@@ -27,7 +27,8 @@ func (g *economy) addOrdinaryPayments() {
 		for range g.Purchases.draw(g.stable.Rand) {
 			g.pay(purchase, g.IntN(days), person, g.firm(g.rng), g.Purchase.cents(g.Rand))
 		}
-		// Gifts go to neighbours in g.people, so that friends have friends in common.
+		// Gifts are exchanged between nearby entries of g.people, so that friends have friends in
+		// common.
 		for range g.Gifts.draw(g.stable.Rand) {
 			from, to := person, g.people[(i+1+g.stable.IntN(20))%len(g.people)]
 			if g.chance(50) {

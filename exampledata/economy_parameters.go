@@ -2,14 +2,14 @@ package exampledata
 
 // parameters configures the simulated economy. Amounts are in euros, over four weeks.
 //
-// The values were fixed before the first evaluation. Those without a cited source are plausible
-// assumptions, not measurements.
+// The values were chosen before any detection method was evaluated on the data. Values without a
+// cited source are plausible assumptions, not measurements.
 type parameters struct {
 	// Population. Accounts with no other role belong to people.
 	Outside  int // extra accounts at non-participating banks, per 100 at participating ones
 	Firms    int // % of accounts held by firms; about 1 per 11 EU adults [Eurostat, business demography]
 	Savings  int // % of accounts that are savings accounts, used only by their owners
-	PerHub   int // number of accounts per exchange or similar hub
+	PerHub   int // one hub, such as a crypto exchange, is created for every PerHub accounts
 	Employed int // % of people who earn wages
 	Pensions int // % of people on a pension or benefits; people with neither these nor wages are dependants
 	Tenants  int // % of people who pay rent; 31 % in the EU [Eurostat, ilc_lvho02, 2016]
@@ -27,13 +27,13 @@ type parameters struct {
 	CashPeople int      // % of people who deposit cash
 	Cash       longTail // amount of a person's cash deposit
 
-	// Laundering. The shapes are those of [AMLworld]: Altman et al., Realistic synthetic financial
-	// transactions for anti-money laundering models, 2023 (arXiv 2306.16424).
+	// Laundering. The scheme topologies come from [AMLworld]: Altman et al., Realistic synthetic
+	// financial transactions for anti-money laundering models, 2023 (arXiv 2306.16424).
 	Launderers int      // launderers per 1000 accounts
 	Ordinary   int      // % of launderers who also make ordinary payments
 	Placed     int      // % of schemes funded by cash deposits rather than from non-participating banks
 	AsWages    int      // % of payments between launderers that are declared as wages
-	OneBank    bool     // keep each scheme within one bank, with at most one exception per bank
+	OneBank    bool     // keep each scheme within one bank, unless that bank runs out of eligible accounts
 	Dirty      longTail // amount laundered per scheme
 
 	// Parameters for multi-month series.

@@ -7,8 +7,8 @@ import (
 
 // TrialMonth returns trial data for three banks, dated in the named month, such as 2026-11. None of
 // their accounts ends a day overdrawn. The data is a showcase, not a benchmark: honest customers
-// deposit little cash, and the seed is chosen so that every bank has launderers that it would miss
-// alone.
+// deposit little cash, and the seed is chosen so that every bank has launderers that it would not
+// detect from its own data alone.
 func TrialMonth(name string) Month {
 	const seed = 12
 	w := World{change: func(p *parameters) {
@@ -27,8 +27,9 @@ func TrialMonth(name string) Month {
 	return m
 }
 
-// coverOverdrafts covers the largest shortfall of each account at a participating bank with a
-// transfer from outside, dated on the first day that the account would be overdrawn.
+// coverOverdrafts ensures that no account at a participating bank ends a day overdrawn. On the
+// first day that an account would, it receives a transfer from a non-participating bank that covers
+// its largest overdraft of the month.
 func (g *economy) coverOverdrafts() {
 	change := make([][days]int, len(g.accounts))
 	for _, c := range g.cash {

@@ -14,7 +14,7 @@ const (
 	maxTransactions = 1 << 30
 )
 
-// Config is the size of a random network.
+// Config holds the dimensions and seed of the network that [Random] generates.
 type Config struct {
 	Banks        int    // 3 to 31
 	Accounts     int    // total number, spread evenly over the banks; 1 to 2^24 per bank

@@ -23,8 +23,8 @@ type stage struct {
 	numbers []int
 }
 
-// cycle returns the stages of the laundering cycle: the money mule, two layers, and the account
-// that returns the money to the mule.
+// cycle returns the stages of the laundering cycle: the money mule, two groups of intermediaries,
+// and the account that returns the money to the mule.
 func cycle() []stage {
 	return []stage{
 		{alice, []int{17}},
@@ -55,7 +55,7 @@ func Story() []Folder {
 		b.pay(period, account{bank: noBank}, mule, storyCash, "")
 		for i, from := range accounts {
 			if targets := next[i]; targets != nil {
-				for _, to := range targets { // round amounts below 5,000
+				for _, to := range targets { // each payment is a multiple of 10 euros, just below 5,000
 					b.pay(period, from, accounts[to], 100*(4500+10*r.IntN(50)), "")
 				}
 				continue

@@ -18,7 +18,7 @@ import (
 // chaos injects random process and network faults.
 type chaos struct {
 	soak   *soak
-	random *rand.Rand // used by disturb only
+	random *rand.Rand // used only by the goroutine that runs disturb
 
 	mu     sync.Mutex
 	faults map[faultKind]int // number of faults of each kind so far
@@ -27,8 +27,8 @@ type chaos struct {
 // faultKind classifies a fault by its target and the session phase in which it occurred.
 type faultKind struct{ target, phase string }
 
-// maxCooldown bounds the random delay before servers may be disturbed again. They need about ten
-// seconds to recover from a failure, so some faults hit during recovery.
+// maxCooldown is the upper bound of the random cooldown after a server fault. Servers need about
+// ten seconds to recover, so the next fault sometimes occurs during recovery.
 const maxCooldown = 20 * time.Second
 
 // disturb kills and restarts parties and servers until ctx is done. It also injects link faults, if
@@ -67,7 +67,7 @@ func (c *chaos) disturbServers(ctx context.Context) {
 	}
 }
 
-// freeze stops a server for up to ten seconds, without killing it.
+// freeze suspends server for up to ten seconds, then resumes it.
 func (c *chaos) freeze(ctx context.Context, server *cluster.Process) {
 	if server.Freeze(func() { pause(ctx, c.upTo(10*time.Second)) }) {
 		c.count(faultKind{"a server frozen", c.soak.phase("")})
@@ -84,7 +84,7 @@ func (c *chaos) restart(ctx context.Context, target string, servers []*cluster.P
 }
 
 // disturbParty kills and restarts bank's party, deleting its results half of the time. Occasionally
-// the party stays down for longer than the decryption grace period.
+// the party stays down for longer than the others wait for it during decryption (--grace).
 func (c *chaos) disturbParty(ctx context.Context, bank string) {
 	away, forget := time.Second, c.random.IntN(2) == 0
 	if c.random.IntN(8) == 0 {
@@ -96,7 +96,7 @@ func (c *chaos) disturbParty(ctx context.Context, bank string) {
 		return // the party has already exited
 	}
 	if forget {
-		_ = os.RemoveAll(c.soak.Path(c.soak.current.ID, "scores", bank)) // files that remain are overwritten
+		_ = os.RemoveAll(c.soak.Path(c.soak.current.ID, "scores", bank)) // the party overwrites any leftovers
 	}
 	pause(ctx, away)
 	party.Start()

@@ -16,7 +16,7 @@ import (
 func (s *soak) check(done *session) error {
 	limit := 1e-9
 	if done.AlertShare > 0 {
-		limit = 1e-5 // alert scores have fewer bits of precision
+		limit = 1e-5 // sessions with alert_share compute scores with fewer bits of precision
 	}
 	for _, bank := range banks() {
 		if key := done.keys[banks()[0]]; key == "" || done.keys[bank] != key {
@@ -76,9 +76,9 @@ func (s *soak) checkLog(ctx context.Context) error {
 // lastRound matches the rounds in which a party gets its result.
 var lastRound = regexp.MustCompile(`^(open|release)`)
 
-// checkAudit checks that audit, the JSON output of "audit sessions", verifies every session in
-// want. An unfinished session is accepted if it reached decryption, because parties exit once they
-// have their result.
+// checkAudit returns an error unless every session in want passed the audit. The audit argument is
+// the JSON output of "audit sessions". An unfinished session is accepted if it reached decryption,
+// because parties exit once they have their result.
 func checkAudit(audit []byte, want []string) error {
 	var sessions []struct {
 		Session           string

@@ -5,7 +5,8 @@
 //	go run ./cmd/soak --riskprop ./riskprop --minutes 30
 //
 // Sessions run back to back: a key generation, several propagations with that key, then the next
-// key. With --alert-share, every session is a version 3 propagation.
+// key. With --alert-share, every session is a propagation that generates its own key (session file
+// version 3).
 //
 // Meanwhile, parties and servers are killed with SIGKILL and restarted after a pause. A killed
 // party loses its working directory, and half of the time its results too. It may stay down for
@@ -109,8 +110,9 @@ func (o options) run(ctx context.Context) error {
 	return os.RemoveAll(o.Dir)
 }
 
-// useKey generates a key and runs propagations with it, starting none after end. It returns the
-// number of sessions with a correct result.
+// useKey generates a key and runs up to o.Propagations propagations with it. If o.AlertShare is
+// set, one more propagation replaces the key generation. No propagation starts after the deadline
+// end. useKey returns the number of sessions with a correct result.
 func (o options) useKey(ctx context.Context, chaos *chaos, number int, end time.Time) (int, error) {
 	key := fmt.Sprintf("key-%d", number)
 	for i := 0; i <= o.Propagations; i++ {

@@ -70,7 +70,8 @@ type linkFault struct {
 
 const (
 	bankRoundTrip = 40 * time.Millisecond
-	// longestFault exceeds the timeout after which clients and routes drop a silent connection.
+	// longestFault is the maximum duration of a link fault. It exceeds the timeout after which NATS
+	// clients and servers drop a silent connection.
 	longestFault = 30 * time.Second
 )
 
@@ -86,7 +87,8 @@ func linkFaults() []linkFault {
 	}
 }
 
-// disturbLinks applies one fault after another until ctx is done, and leaves all links intact.
+// disturbLinks injects random link faults, one at a time, until ctx is done. It restores the links
+// before it returns.
 func (c *chaos) disturbLinks(ctx context.Context, random *rand.Rand) {
 	upTo := func(limit time.Duration) time.Duration { return time.Duration(random.Int64N(int64(limit))) }
 	for faults := linkFaults(); pause(ctx, upTo(longestFault/3)); {

@@ -33,7 +33,7 @@ type soak struct {
 	*cluster.Cluster
 	options   options
 	network   *network        // nil unless options.Links is set
-	completed chan completion // optional; receives completed rounds, which are dropped if it is full
+	completed chan completion // optional; receives each completed round unless the channel is full
 	finished  []string        // the sessions that all parties have finished
 
 	mu       sync.Mutex
@@ -48,10 +48,10 @@ type completion struct{ session, bank, round string }
 // session tracks a running session's progress, as parsed from the parties' output.
 type session struct {
 	*cluster.Session
-	rounds   map[string]string // last completed round by bank; key "" holds that of the leading bank
+	rounds   map[string]string // name of each bank's last completed round; key "" is the bank furthest ahead
 	furthest int               // highest round number completed by any bank
 	progress func()            // called when furthest increases
-	keys     map[string]string // id of the key, by bank
+	keys     map[string]string // ID of the Paillier key that each bank reported
 	retries  int
 }
 
@@ -114,7 +114,9 @@ func (s *soak) runSession(ctx context.Context, id, key string, disturb func(cont
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watchdog := time.AfterFunc(stallTimeout, func() { cancel(fmt.Errorf("no round was completed for %v", stallTimeout)) })
+	watchdog := time.AfterFunc(stallTimeout, func() {
+		cancel(fmt.Errorf("no round was completed for %v", stallTimeout))
+	})
 	defer watchdog.Stop()
 	now := newSession(c, func() { watchdog.Reset(stallTimeout) })
 	s.mu.Lock()
@@ -175,8 +177,8 @@ func (s *soak) phase(bank string) string {
 	return phaseAfter(s.current.rounds[bank])
 }
 
-// retry reports whether to restart a party that failed with err. Exit status 1 means that it can
-// resume, which is allowed maxRetries times per session.
+// retry reports whether to restart a party that failed with err. The party must have exited with
+// status 1, which means that it can resume. A session allows maxRetries such restarts in total.
 func (s *soak) retry(_ string, err error) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

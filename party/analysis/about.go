@@ -51,8 +51,8 @@ func (r *Result) rowCounts() []row {
 	return list
 }
 
-// idle formats the number of accounts that receive no score from other accounts in a period, as a
-// range if it varies between periods.
+// idle counts, for each period, the accounts to which no risk propagates from other accounts. It
+// returns the count as text, or a range such as "3 to 7" if the periods differ.
 func (r *Result) idle() string {
 	n := r.network
 	idle := slices.Repeat([]int{len(r.Accounts)}, r.Run.Periods)
@@ -62,7 +62,7 @@ func (r *Result) idle() string {
 			idle[period] -= len(without(n.degree, func(degree float64) bool { return degree == 0 }))
 			return
 		}
-		last := -1 // the edges of a period are sorted by destination
+		last := -1 // last destination counted; a period's edges are sorted by destination
 		for i := first; i < end; i++ {
 			_, to := n.Numbers(i)
 			if _, counts := n.Amount(i); counts && to < len(n.Accounts) && to != last {
@@ -81,8 +81,8 @@ func (r *Result) idle() string {
 	return fmt.Sprintf("%d to %d", least, most)
 }
 
-// revealed counts the scores that may reveal information about other banks' accounts, grouped by
-// their number of foreign sources.
+// revealed returns a histogram of the joint scores by the number of accounts at other banks that
+// contribute to them. A score with few such contributors may reveal information about them.
 func (r *Result) revealed() []row {
 	var counts [5]int
 	for _, a := range r.Accounts {
@@ -110,7 +110,8 @@ func (r *Result) settings() []row {
 		{"Rules", rules}, {"Payments from outside", run.Rules.outsideTreatment()},
 		{"Excluded payment kinds", run.Rules.excludedKinds()}, {"Software", "riskprop " + run.Software},
 	}
-	if run.Rules.Neighbourhood { // this method has no δ, and ignores own funds and outside money
+	// The neighbourhood method has no δ, and ignores own funds and payments from non-member banks.
+	if run.Rules.Neighbourhood {
 		list[2] = row{"Method", run.Method}
 		list[3] = row{"Rules", "risk spreads to payers and payees; own funds are excluded"}
 	}

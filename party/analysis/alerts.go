@@ -12,20 +12,21 @@ import (
 // Limits controls which accounts become alerts and how many the report lists. The zero value
 // selects the defaults.
 type Limits struct {
-	// Alerts is the maximum number of open alerts. The default is a tenth of the accounts, clamped
-	// to between 10 and 100. By default an alert also needs a quarter of the highest score (flow
-	// method) or five times the median priority (neighbourhood method).
+	// Alerts is the maximum number of open alerts. If Alerts and Capacity are both 0, the maximum
+	// is a tenth of the accounts, clamped to between 10 and 100, and a minimum score applies too.
+	// For the flow method, the minimum is a quarter of the highest score. For the neighbourhood
+	// method, it is normally the score with five times the odds of the median score.
 	Alerts int
 	// MinTurnover is the minimum amount that an account must have received or paid to be an alert.
 	// The default is a tenth of the median turnover of accounts with payments.
 	MinTurnover *float64
 	// Top is the number of accounts in the report's table; by default DefaultTop.
 	Top int
-	// Ask is the maximum number of accounts to ask other banks about. The default is 50, omitting
-	// any rated below a fifth of the most promising one.
+	// Ask limits the ranked list of other banks' accounts to ask those banks about. By default the
+	// list has up to 50 accounts, and omits any whose rating is below a fifth of the best rating.
 	Ask int
-	// Capacity is used in place of Alerts if Alerts is 0. Alerts is a strict limit, whereas
-	// Capacity and the default do not count alerts marked [Entry.LocalOnly] or
+	// Capacity is a soft limit on open alerts that applies if Alerts is 0. Like the default limit,
+	// but unlike Alerts, it may be exceeded by alerts marked [Entry.LocalOnly] or
 	// [Entry.ClearedEarlier].
 	Capacity int
 }
@@ -55,15 +56,15 @@ type Entry struct {
 	Account
 	Status       Status // empty if the account is not an alert and has no outcome
 	Label        string // label from labels.csv, if it records a suspicion rather than an outcome
-	PreviousRank int    // rank in the previous run; 0 if unranked, without risk, or there is no such run
+	PreviousRank int    // rank in the previous run, if any; 0 if the account had no rank or no risk then
 	Case         int    // case number; 0 if the account is not an alert
 
-	// LocalOnly marks an alert that the local ranking selected, but the joint ranking did not, when
-	// the run was frozen.
+	// LocalOnly marks an alert that was selected by the bank's local ranking but not by the joint
+	// ranking, as recorded by [Result.Freeze].
 	LocalOnly bool
-	// ClearedEarlier holds the clearance date, or "undated", if the alert was cleared for an
-	// earlier month. Such an alert keeps StatusCleared, but is reopened unless [Limits.Alerts] is
-	// set.
+	// ClearedEarlier is set if the account was cleared for an earlier month. It holds the date of
+	// that outcome, or "undated". The alert keeps StatusCleared, but needs a new decision unless
+	// [Limits.Alerts] is set.
 	ClearedEarlier string
 
 	reopened bool
@@ -133,14 +134,14 @@ func (r *Result) ordered() iter.Seq[Account] {
 
 // selection holds a result's alerts and the thresholds used to select them.
 type selection struct {
-	Alerts      []Entry // in the order of [Result.ordered]
-	Most        int     // limit applied separately to open, reopened and decided alerts
-	Least       float64 // minimum score of an alert
+	Alerts      []Entry // in the order of [Result.ordered], followed by any alerts that addLocalOnly adds
+	Most        int     // maximum number of alerts, applied separately to open, reopened and decided ones
+	Least       float64 // minimum score of an alert; addLocalOnly ignores it
 	MinTurnover float64
 	Small       int // number of accounts skipped for low turnover
-	// Suspects holds the ledger indices of accounts that narrowly missed being alerts because of
-	// the limit Most. They score at least 75 % of the last open alert, a quarter of the highest
-	// score and twice the median.
+	// Suspects holds the ledger indices of accounts that narrowly missed being alerts because the
+	// list was full. A suspect's score is at least 75 % of the last open alert's score, at least a
+	// quarter of the highest score, and at least twice the median score.
 	Suspects []int
 }
 
@@ -150,7 +151,9 @@ func (r *Result) alerts() selection {
 	s := selection{Most: cmp.Or(r.Limits.requestedAlerts(), topCount(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	var highest, median float64
 	for a := range r.ordered() {
-		if a.limited && a.Initial == 1 { // its score would raise the threshold and hide the joint findings
+		// With alert_share, skip accounts that start at the maximum score. They would raise the
+		// alert threshold and hide the accounts that the joint computation found.
+		if a.limited && a.Initial == 1 {
 			continue
 		}
 		highest, median = a.effectiveScore(), r.Accounts[r.ranked()/2].effectiveScore()
@@ -190,10 +193,10 @@ func (r *Result) alerts() selection {
 	return s
 }
 
-// addLocalOnly marks the alerts that only the local ranking selected, and adds any that s is
-// missing. If they were not investigated too, comparisons would be biased towards the joint
-// ranking. It adds none if Limits.Alerts is set, or for a simulation without a month, such as the
-// demo.
+// addLocalOnly marks the alerts in s that the local ranking selected but the joint ranking did not.
+// It also appends such alerts if they are missing, subject to s.Most and s.MinTurnover. Leaving
+// them uninvestigated would bias comparisons in favour of the joint ranking. It appends none if
+// Limits.Alerts is set, or for a simulation without a month, such as the demo.
 func (r *Result) addLocalOnly(s *selection) {
 	by, missing := r.own.listedBy(), make(map[string]bool)
 	for i, e := range s.Alerts {
@@ -224,11 +227,11 @@ func (r *Result) addLocalOnly(s *selection) {
 // fill the list of a bank that has few suspicious ones.
 func (r Run) minAlertScore(accounts int, highest, median float64) float64 {
 	const times = 5
-	least := times * median / (1 + (times-1)*median) // the priority is proportional to the odds of the score
+	least := times * median / (1 + (times-1)*median) // the score whose odds are five times the median's odds
 	switch {
 	case !r.Rules.Neighbourhood:
 		return highest / 4
-	case accounts <= topCount(accounts), least > highest: // the median account may be suspicious itself
+	case accounts <= topCount(accounts), least > highest: // no threshold: even the median account may be suspicious
 		return 0
 	}
 	return least

@@ -4,8 +4,8 @@
 //
 // A [Result] comes from a session ([Joint]), from the baseline ([Alone]) or from files ([Read]),
 // and writes the files that docs/outputs.md describes. [Result.Cases] groups its alerts, and
-// [Result.Follow] marks those of an earlier run. [Compare] compares two runs, and [Judge] measures
-// precision and recall.
+// [Result.Follow] marks the alerts that an earlier run also raised. [Compare] compares two runs,
+// and [Judge] measures precision and recall.
 //
 // The columns rise, rank, percentile and list are derived solely from the scores. Audits check
 // them, even in old files, so their meaning must not change.

@@ -12,22 +12,28 @@ import (
 )
 
 const (
-	defaultAsk    = 50   // default for [Limits.Ask]
-	businessReach = 10   // an account that deals with this many of our accounts may be a business
-	minorCase     = 0.25 // to ask about a lead, a case needs a flow of this fraction of the lead's maxAmount
-	weakLead      = 0.2  // by default, leads below this fraction of the best lead's value are dropped
+	defaultAsk    = 50 // default for [Limits.Ask]
+	businessReach = 10 // an account that deals with this many of our accounts may be a business
+	// minorCase is the fraction of lead.maxAmount that a case's payments with a lead must reach for
+	// the case to list it as a lead.
+	minorCase = 0.25
+	// weakLead is the default cut-off for leads, as a fraction of the highest lead.value.
+	weakLead = 0.2
 )
 
-// lead is an account at another bank that pays or is paid by an open alert.
+// lead is an account at another bank that may be worth asking that bank about, because it pays or
+// is paid by one of our pending alerts.
 type lead struct {
 	ledger.Endpoint
 	Cases []int // numbers of the cases that ask about this lead
 
-	weight, risk  float64 // Σ weight and Σ weight · score over the lead's edges with our accounts
-	reach         int     // number of our accounts that deal with the lead
-	maxAmount     float64 // largest total between the lead and a pending alert, in one direction
-	hasAlertEdge  bool    // the lead has an edge with an alert
-	substantiated bool    // has several edges with alerts, or one that is a significant share of an alert's turnover
+	weight, risk float64 // sums of edge weight, and of edge weight × our account's score; see weigh
+	reach        int     // number of our accounts that deal with the lead
+	maxAmount    float64 // largest total that the lead paid to, or received from, one pending alert
+	hasAlertEdge bool    // the lead has an edge with an alert
+	// substantiated is true if the lead has several edges with alerts, or one edge that makes up a
+	// significant share of the alert's turnover.
+	substantiated bool
 }
 
 // value rates how promising l is. It grows with the risk of l's counterparties and the weight of
@@ -55,7 +61,8 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 	numbers := slices.Collect(maps.Keys(candidates))
 	parallel.Each(len(numbers), 8, func(i int) { candidates[numbers[i]].weigh(b, numbers[i], risks, due) })
 	maps.DeleteFunc(candidates, func(_ uint32, l *lead) bool {
-		business := l.reach >= businessReach && l.risk <= notableRatio*mean*l.weight // many counterparties of ordinary risk
+		// A lead with many counterparties of ordinary risk is probably a business.
+		business := l.reach >= businessReach && l.risk <= notableRatio*mean*l.weight
 		return business || !l.substantiated
 	})
 	list := slices.SortedFunc(maps.Values(candidates), func(a, b *lead) int {
@@ -85,9 +92,9 @@ func (r *Result) risks() (scores []float64, mean float64) {
 	return scores, mean / active
 }
 
-// weigh computes the statistics of l, whose account number is number. An edge's weight is the cube
-// root of its mean payment, so that neither one large sum nor a standing order outweighs several
-// risky customers.
+// weigh fills in l's statistics from its payments with our accounts; number is l's account number
+// in b. An edge's weight is the cube root of its mean payment amount, so that neither one large sum
+// nor a standing order outweighs payments with several risky customers.
 func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]bool) {
 	type sum struct{ amount, count float64 }
 	edges := make(map[uint32][2]sum) // for each of our accounts: totals received and paid
@@ -116,15 +123,17 @@ func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]boo
 				l.maxAmount = max(l.maxAmount, s.amount)
 			}
 			if isAlert {
-				l.substantiated = l.hasAlertEdge || s.amount >= significant*b.accounts[account].Turnover() || l.substantiated
+				l.substantiated = l.hasAlertEdge || s.amount >= significant*b.accounts[account].Turnover() ||
+					l.substantiated
 				l.hasAlertEdge = true
 			}
 		}
 	}
 }
 
-// mainParties returns the largest payer and payee of c at other banks, or zero values. It ignores
-// cleared alerts, small amounts, and businesses that have similar payments with many customers.
+// mainParties returns the largest payer and payee of c at other banks, or zero values if there are
+// none. It ignores cleared alerts, small amounts, widely used accounts, and businesses that have
+// similar payments with many customers.
 func (r *Result) mainParties(c *Case, contacts []Contact) (payer, payee ledger.Endpoint) {
 	b := r.book()
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)

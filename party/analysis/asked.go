@@ -15,35 +15,42 @@ import (
 
 // Asked describes one of this bank's accounts that is named in another bank's request.
 type Asked struct {
-	ID      string   `json:"id"`
-	Known   bool     `json:"known"` // whether the account is in the run; if not, Booked is 0
-	Status  Status   `json:"status,omitempty"`
-	Rank    int      `json:"rank,omitempty"`
-	Cases   []int    `json:"cases,omitempty"` // the alert's case, or else the cases where it is a counterparty
+	ID     string `json:"id"`
+	Known  bool   `json:"known"` // whether the account is in the run; if not, Booked is 0
+	Status Status `json:"status,omitempty"`
+	Rank   int    `json:"rank,omitempty"`
+	// Cases holds the account's case number if the account is an alert. Otherwise it lists the
+	// cases in which the account is a counterparty.
+	Cases   []int    `json:"cases,omitempty"`
 	Reasons []string `json:"reasons,omitempty"`
 	Listed  float64  `json:"listed"` // total of the account's payments in the request
-	Booked  float64  `json:"booked"` // total between the same accounts in the run's data
+	Booked  float64  `json:"booked"` // total in our data for the payer and payee pairs in the request
 
-	// ListedFrom and BookedFrom are the times of the earliest listed and booked payments, or empty;
-	// see [Transfer].
+	// ListedFrom and BookedFrom give the time of the earliest payment in the request and in our
+	// data, respectively, or "" if unknown; see [Transfer]. If the request's dates are ambiguous,
+	// ListedFrom is the first date listed, as written.
 	ListedFrom string `json:"listed_from,omitempty"`
 	BookedFrom string `json:"booked_from,omitempty"`
 
 	ListedCurrency string `json:"listed_currency,omitempty"`
 	BookedCurrency string `json:"booked_currency,omitempty"`
 
-	InMargin float64 `json:"in_margin,omitempty"` // amount booked just outside the month; not part of Booked
-	NearEdge float64 `json:"near_edge,omitempty"` // part of Booked near a month boundary that the request omits
+	// InMargin is the amount that we booked just outside the month and that the request appears to
+	// include. It is not part of Booked.
+	InMargin float64 `json:"in_margin,omitempty"`
+	// NearEdge is the part of Booked that is missing from the request but dated near the start or
+	// end of the month, so the other bank may have booked it in an adjacent month.
+	NearEdge float64 `json:"near_edge,omitempty"`
 
-	// Differs and Unchecked list the aspects ("amount", "count" or "date") that differ and that
-	// could not be compared, respectively.
+	// Differs lists the aspects ("amount", "count" or "date") in which the request differs from our
+	// data. Unchecked lists the aspects that could not be compared.
 	Differs   []string `json:"differs,omitempty"`
 	Unchecked []string `json:"unchecked,omitempty"`
 
-	Unmatched []string `json:"-"` // on a mismatch, descriptions of the rows found on only one side
+	Unmatched []string `json:"-"` // on a mismatch, describes the rows found only in the request or only in our data
 }
 
-// ReadRequest reads another bank's request from a CSV file and returns the accounts that it names,
+// ReadRequest reads another bank's request from a CSV file and returns our accounts that it names,
 // sorted by ID. The result contains ranks and outcomes, so it is for internal use and must not be
 // sent as the reply.
 func (r *Result) ReadRequest(path string) ([]*Asked, error) {
@@ -129,8 +136,8 @@ func withAspect(set []string, aspect string) []string {
 	return set
 }
 
-// monthBounds returns the businessDay numbers of the days just before and after the months that our
-// data covers, or NaN if those are unknown.
+// monthBounds returns the day before the first month of our data and the day after the last month,
+// as numbered by businessDay. Both are NaN if the months are unknown.
 func (r *Result) monthBounds() (before, after float64) {
 	var first, last ledger.Date
 	for _, row := range r.book().List {
@@ -147,8 +154,8 @@ func (r *Result) monthBounds() (before, after float64) {
 	return businessDay(start.AddDate(0, 0, -1)), businessDay(end.AddDate(0, 1, 0))
 }
 
-// lookUp fills in a from the bank's data, and returns the account's bookings for the pairs in
-// asked.
+// lookUp finds the account a.ID in the bank's data and fills in its status, rank, reasons, cases
+// and booked total. It returns the account's payments whose payer and payee form a key of asked.
 func (r *Result) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
 	var e *Entry
 	named := r.endpoint(a.ID)

@@ -28,8 +28,8 @@ func (f figures) add(name string, value float64, rows ...ledger.Payment) {
 	f[name] = figure{f[name].value + value, append(f[name].rows, rows...)}
 }
 
-// figures computes the statistics of one of our accounts. It clears, refills and returns the map
-// all.
+// figures computes the statistics of one of our accounts. It reuses the given map for the result,
+// clearing it first.
 func (b *book) figures(account uint32, all figures) figures {
 	clear(all)
 	rows := b.inOrder(b.rows.Of(account))
@@ -72,9 +72,9 @@ type leg struct{ other, row uint32 }
 
 func byOther(a, b leg) int { return cmp.Compare(a.other, b.other) }
 
-// measure stores the statistics for one direction (side) of an account's payments in all. It
-// returns one leg per identified counterparty, sorted by account number, reusing the storage of
-// legs.
+// measure computes the statistics of an account's incoming or outgoing payments, depending on side,
+// and stores them in the given figures. It returns one leg per identified counterparty, sorted by
+// account number. The result overwrites legs.
 func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []leg) []leg {
 	var largest figure
 	var payments, repeats, mostRepeats, oneOff float64
@@ -108,10 +108,12 @@ func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []l
 	return named
 }
 
-// passedOn returns the fraction of account's income that it paid out within window, citing the pair
-// of rows between which the most money passed. rows must be sorted by time. Each outgoing payment
-// consumes the oldest unspent income within window. If times are equal, incoming rows are treated
-// as earlier.
+// passedOn returns the fraction of account's income that was paid out again at most window time
+// units after it arrived. The function when gives a row's time. As evidence, the result includes
+// the incoming and outgoing rows between which the most money passed.
+//
+// rows must be sorted by time. Each outgoing payment consumes the oldest unspent income that is
+// recent enough. If times are equal, incoming rows are treated as earlier.
 func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.Payment) float64,
 	window float64) (share figure) {
 	nextIncome := func(rows []ledger.Payment) []ledger.Payment {
@@ -143,7 +145,7 @@ func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.
 	return share
 }
 
-// maxSample is the approximate limit on the number of accounts that distributions samples.
+// maxSample is the maximum number of accounts sampled by book.distributions.
 const maxSample = 10_000
 
 // distributions returns the sorted values of each behaviour over a sample of the accounts that have

@@ -48,7 +48,7 @@ func newBook(r *Result) *book {
 	return b
 }
 
-// anyRow reports whether any payment satisfies has.
+// anyRow reports whether has(row) is true for any payment row.
 func (b *book) anyRow(has func(ledger.Payment) bool) bool {
 	found := parallel.Map(len(b.List), 16*stride, func(from, to int) bool {
 		return slices.ContainsFunc(b.List[from:to], has)
@@ -130,7 +130,8 @@ func (b *book) day(row ledger.Payment) float64 {
 	return float64(date.Unix() / 86400)
 }
 
-// maybeSum reports whether row may be the total of several payments, as with undated own funds.
+// maybeSum reports whether row may be the total of several payments. This is assumed of any undated
+// row, such as an account's own funds.
 func (b *book) maybeSum(row ledger.Payment) bool { return row.Count != 1 || math.IsNaN(b.day(row)) }
 
 func (b *book) flow(row ledger.Payment) cases.Flow { return cases.Single(b.Payments, row, b.periods) }

@@ -12,9 +12,13 @@ import (
 )
 
 const (
-	settlementDays = 3  // maximum weekdays between two banks' dates for the same payment
-	edgeDays       = 2  // weekdays at each end of a month that another bank may book in the adjacent month
-	maxDoubtful    = 12 // limit on doubtful bookings per account pair, since compare tries every subset
+	settlementDays = 3 // maximum weekdays between two banks' dates for the same payment
+	// A payment within edgeDays weekdays of a month boundary may fall in the adjacent month at the
+	// other bank.
+	edgeDays = 2
+	// maxDoubtful limits the number of bookings that reconciler.compare considers moving across a
+	// month boundary, since it tries every subset of them.
+	maxDoubtful = 12
 
 	halfCent = 0.00501 // tolerance for an amount rounded to two decimals
 
@@ -28,7 +32,7 @@ type booking struct {
 	pair
 	amount, count float64
 	when          string
-	day           float64 // businessDay number; NaN if unknown
+	day           float64 // date as numbered by businessDay; NaN if unknown
 	// margin marks a row that we booked just outside the month.
 	margin bool
 }
@@ -63,7 +67,7 @@ func totalOf(list []booking) (sum booking) {
 
 // reconciler compares a request with our bookings for one payer and payee.
 type reconciler struct {
-	before, after float64 // business days just outside the months of our data; NaN if unknown
+	before, after float64 // days just before and after the months that our data covers; see monthBounds
 	aspect        string  // quantity to compare: aspectAmount, or aspectCount if the currencies differ
 	coarse        bool    // only totals are known for days outside the month; see hasCoarseMargin
 	rounding      float64 // tolerance for totals, since a spreadsheet may have rounded to two decimals
@@ -95,12 +99,16 @@ func (c reconciler) doubtful(b booking, listed []booking) bool {
 		return c.atEdge(b)
 	}
 	return slices.ContainsFunc(listed, func(l booking) bool {
-		return !(math.Abs(l.day-b.day) > settlementDays || (b.undated() && c.fromEdge(l) > settlementDays)) // true for NaN
+		// A comparison with an unknown day (NaN) is false, so it does not rule out a match.
+		tooFarApart := math.Abs(l.day-b.day) > settlementDays
+		tooFarFromEdge := b.undated() && c.fromEdge(l) > settlementDays
+		return !(tooFarApart || tooFarFromEdge)
 	})
 }
 
-// compare checks the request's rows (listed) against our bookings (own). It seeks a match by moving
-// subsets of the doubtful bookings into or out of the month. Both lists must be sorted by day, with
+// compare checks the request's rows (listed) against our bookings (own). The other bank may have
+// booked payments near a month boundary in a different month, so compare tries moving combinations
+// of them into or out of the month until the lists match. Both lists must be sorted by day, with
 // undated rows first.
 func (c reconciler) compare(listed, own []booking) finding {
 	var doubtful []int
@@ -129,7 +137,7 @@ func (c reconciler) compare(listed, own []booking) finding {
 		case equal:
 			result = finding{differs: aspectDate}
 		case c.matchesIfSplit(listed, booked, excess),
-			c.aspect == aspectCount && undated && listed != nil && booked != nil: // period totals have no payment count
+			c.aspect == aspectCount && undated && listed != nil && booked != nil: // may be totals with unknown counts
 			f.unchecked = c.aspect
 			result = f
 		case result.differs == c.aspect && f.nearEdge == 0 && math.Abs(excess) < closest:
@@ -148,7 +156,8 @@ func (c reconciler) unmatched(listed, own []booking) (rows []string) {
 	own = slices.Clone(own)
 	for _, l := range listed {
 		at := slices.IndexFunc(own, func(b booking) bool {
-			return math.Abs(c.size(b)-c.size(l)) <= halfCent && !(math.Abs(b.day-l.day) > settlementDays) // true for NaN
+			// The day comparison is negated so that an unknown day (NaN) matches any day.
+			return math.Abs(c.size(b)-c.size(l)) <= halfCent && !(math.Abs(b.day-l.day) > settlementDays)
 		})
 		if at < 0 {
 			rows = append(rows, l.describe()+" is only in the request")
@@ -169,8 +178,10 @@ func (b booking) describe() string {
 		human.Printable(b.from.ID), human.Printable(b.to.ID), b.amount)
 }
 
-// matchesIfSplit reports whether booked could match listed after removing excess payments from
-// aggregated rows near a month boundary. The other bank's month may end partway through such a row.
+// matchesIfSplit reports whether our bookings (booked) could match the request (listed) if rows
+// that sum several payments near a month boundary were split. The other bank may have assigned some
+// of those payments to a different month. excess is how many more payments we have than the
+// request.
 func (c reconciler) matchesIfSplit(listed, booked []booking, excess float64) bool {
 	whole := without(booked, func(b booking) bool { return b.count > 1 && (b.margin || c.atEdge(b)) })
 	spare := totalOf(booked).count - totalOf(whole).count - float64(len(booked)-len(whole))
@@ -212,9 +223,9 @@ func move(own []booking, doubtful []int, subset int) (booked []booking, f findin
 	return booked, f
 }
 
-// covers reports whether have contains enough to match every booking in wanted within
-// settlementDays, regardless of how payments are aggregated into rows. An undated row matches any
-// day.
+// covers reports whether the first list holds enough, by amount or count, to supply each booking in
+// wanted from rows dated within settlementDays of that booking. The two lists may group payments
+// into rows differently. An undated row matches any day.
 func (c reconciler) covers(have, wanted []booking) bool {
 	used, missing := 0.0, 0.0 // quantity consumed from have[0]; unmatched quantity in wanted
 	for _, b := range wanted {

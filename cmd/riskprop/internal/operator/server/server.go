@@ -94,7 +94,7 @@ func serve(ctx context.Context, u *ui.UI, logger zerolog.Logger, file string) er
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1)) // restore the current limit on return
 	if server.HasStore() {
 		limitMemory(server.Accounts())
-	} else if os.Getenv("GOGC") == "" { // a worker server's small heap would trigger GC every few jobs
+	} else if os.Getenv("GOGC") == "" { // a worker server has a small heap, so the GC would run too often
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
 	}
 	reload := make(chan os.Signal, 1)
@@ -124,9 +124,9 @@ func serve(ctx context.Context, u *ui.UI, logger zerolog.Logger, file string) er
 	}
 }
 
-// limitMemory sets a soft memory limit that scales with the consortium's size, unless GOMEMLIMIT is
-// set. Most memory holds recently used log blocks, which the garbage collector would otherwise let
-// accumulate as the log grows.
+// limitMemory sets a soft memory limit in proportion to the number of NATS accounts, unless
+// GOMEMLIMIT is set. The server uses most of its memory for recently used log blocks. Without a
+// limit, the garbage collector would let them accumulate as the log grows.
 func limitMemory(accounts int) {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(cost.Server(accounts))
