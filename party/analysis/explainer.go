@@ -15,12 +15,12 @@ type explainer struct {
 
 func (r *Result) explainer() explainer { return explainer{r, r.factCache} }
 
-// factCache holds the bank-wide data that facts depend on. Each function computes its value on
+// factCache caches the bank-wide data needed to explain alerts. Each function computes its value on
 // first use and is safe for concurrent use.
 type factCache struct {
-	distributions func() map[string][]float64        // sorted values of each behaviour
+	distributions func() map[string][]float64        // sorted sample of the accounts' values for each behaviour metric
 	causes        func() (map[string][]cause, error) // contents of reasons.csv, by account id
-	scaled        func() bool                        // whether monthly scaled the initial scores
+	scaled        func() bool                        // whether "riskprop monthly" scaled the initial scores
 	prepareFacts  func()                             // computes causes and distributions concurrently
 }
 

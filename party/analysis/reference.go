@@ -18,9 +18,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// code hashes purpose, the run's month and a set of names to five letters. The HMAC key is the data
-// digest, which no other bank knows. Using only consonants keeps the code from being read as a
-// word, number, date or formula.
+// code returns a five-letter HMAC of purpose, the run's month and names, ignoring the order of
+// names. The key is the digest of this bank's data, which no other bank knows. The letters are
+// consonants, so that the code is not mistaken for a word, number, date or formula.
 func (r *Result) code(purpose string, names ...string) string {
 	const letters = "BCDFGHJKLMNPQRSTVWXZ"
 	mac := hmac.New(sha256.New, []byte(r.Run.Data.Digest))
@@ -34,7 +34,7 @@ func (r *Result) code(purpose string, names ...string) string {
 	return string(code)
 }
 
-// stem returns the first half of the reference of a case whose top-ranked alert is id.
+// stem derives the first half of a case reference from id, the case's top-ranked alert.
 func (r *Result) stem(id string) string { return r.code("alert", id) }
 
 // caseScope lists the alerts of a case and the counterparties to ask other banks about.
@@ -43,9 +43,9 @@ type caseScope struct {
 	asked  []ledger.Endpoint
 }
 
-// reference returns the identifier of the case made up of alerts. Its first half derives from the
-// top-ranked alert, so a changed case can still be found. Its second half derives from all the
-// alerts. Neither depends on outcomes.
+// reference returns the identifier of the case with the given alerts. The first half is derived
+// from the top-ranked alert, so that the case can be found even if its other alerts change. The
+// second half is derived from all the alerts. Neither half depends on the alerts' outcomes.
 func (r *Result) reference(alerts []string) string {
 	rank := func(id string) int {
 		if at, found := r.ledger.Index(id); found {
@@ -57,8 +57,11 @@ func (r *Result) reference(alerts []string) string {
 	return r.stem(first) + "-" + r.code("case", alerts...)
 }
 
-// readScopes parses a cases.csv into scopes, keyed by case number. References are recomputed from
-// the scopes, so an edited or unrelated file cannot attach a reference to different alerts.
+// readScopes parses text, the contents of a cases.csv, and returns a caseScope per case number. If
+// all is true, counterparties at other banks are included even if not marked "ask".
+//
+// Case references are computed from the alerts rather than read from the file, so an edited or
+// unrelated file cannot attach a reference to different alerts.
 func (r *Result) readScopes(path string, text []byte, all bool) (map[int]caseScope, error) {
 	scopes := make(map[int]caseScope)
 	err := eachMember(path, text, func(m listedMember) error {
@@ -108,7 +111,9 @@ func (r *Result) findCase(scopes map[int]caseScope, reference string) (int, erro
 	for _, number := range slices.Sorted(maps.Keys(scopes)) {
 		switch s := scopes[number]; {
 		case !slices.ContainsFunc(s.alerts, func(id string) bool { return r.stem(id) == stem }):
-		case reference == stem+"-"+r.code("case", s.alerts...): // a repeated run may rank another alert first
+		// Accept the stem of any alert in the case, since a repeated run may change which one ranks
+		// highest.
+		case reference == stem+"-"+r.code("case", s.alerts...):
 			return number, nil
 		default:
 			err = fmt.Errorf("case %s has changed or is mistyped: review it in the current report, where it is %s",
@@ -118,7 +123,8 @@ func (r *Result) findCase(scopes map[int]caseScope, reference string) (int, erro
 	return 0, err
 }
 
-// describe formats a case's reference and the accounts that its requests may disclose.
+// describe returns a case's reference, followed by the accounts that requests to other banks may
+// name.
 func (r *Result) describe(s caseScope) string {
 	var names []string
 	for _, id := range without(s.alerts, r.cleared) {
@@ -148,7 +154,7 @@ func (r *Result) CaseOf(casesFile, id string) (string, error) {
 	return "", err
 }
 
-// requestCommand returns the command line that writes the requests of a case.
+// requestCommand returns the command line that generates c's information requests to other banks.
 func (r *Result) requestCommand(c *Case) string {
 	run := r.runFlags()
 	if r.ReportFolder != "" {
@@ -166,7 +172,7 @@ func (r *Result) reportCommand() string {
 	return command
 }
 
-// runFlags returns the flags that select the run.
+// runFlags returns the command-line flags that identify this run to other riskprop commands.
 func (r *Result) runFlags() string {
 	if r.Run.Consortium != "" && r.Run.month() != "" {
 		return "--month " + r.Run.month() + configFlag(r.Config)

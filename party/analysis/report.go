@@ -13,14 +13,14 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Limits on each case's lists, which keep the page size independent of the data.
+// Limits on the lists shown for each case, which keep report.html small even for large data sets.
 const (
 	listedContacts = drawnContacts
 	listedPayments = 30
 	listedLinks    = 80 // applies only if the page exceeds maxHTML
 
-	// maxHTML is the page size in bytes above which the lists are shortened. Long ids can cause
-	// this.
+	// maxHTML is the page size in bytes above which a report with default limits is rendered again
+	// with shorter lists. Long account ids can make a page this large.
 	maxHTML = 4_900_000
 )
 
@@ -40,12 +40,12 @@ type reportView struct {
 // caseView is a case with its lists truncated for display.
 type caseView struct {
 	*Case
-	Contacts          []Contact    // contacts in the graph first, then sorted by [caseView.order]
+	Contacts          []Contact    // contacts drawn in the graph, then the rest; see [caseView.order]
 	MoreContacts      int          // number of counterparties omitted from Contacts
 	Reported          []string     // reported customers linked to the alerts, largest amount first
-	ReportedSum       float64      // total of the payments with those customers
-	Gain              int          // most places that any alert has gained; see [Result.gain]
-	Gainer            string       // id of the alert with that gain
+	ReportedSum       float64      // total of the payments between the alerts and Reported
+	Gain              int          // largest rise in rank among the alerts; see [Result.gain]
+	Gainer            string       // id of the alert that rose by Gain places
 	Links             []linkView   // largest amount first
 	Payments          []cases.Flow // largest individual payments, in chronological order
 	MoreLinks, Rows   int          // number of omitted links; total number of payment rows
@@ -118,8 +118,8 @@ func (r *Result) view(c *Case, divisor int) caseView {
 	return v
 }
 
-// listContacts fills c.Contacts with about limit counterparties, starting with the ones in the
-// graph.
+// listContacts fills c.Contacts with up to limit counterparties, starting with the ones drawn in
+// the graph. It lists one more rather than omit just one.
 func (c *caseView) listContacts(limit int) {
 	c.drawn = min(len(c.boxes), limit)
 	drawn := slices.Clone(c.boxes[:c.drawn])
@@ -136,7 +136,8 @@ func (c *caseView) listContacts(limit int) {
 	c.MoreContacts = len(rest) - listed
 }
 
-// listReported finds the reported customers who are linked with an alert of the case.
+// listReported sets c.Reported and c.ReportedSum from the payments between the case's alerts and
+// reported customers.
 func (c *caseView) listReported() {
 	for _, l := range c.Links {
 		alert, other := l.Payer, l.Payee
@@ -178,7 +179,8 @@ func (r *Result) report() reportView {
 	return p
 }
 
-// earlierReport returns [Result.earlierOutcome] for a reported alert, and "" for any other account.
+// earlierReport returns the date (or "undated") on which e was reported, if e is an alert that was
+// reported for an earlier month. Otherwise it returns "".
 func (r *Result) earlierReport(e Entry) string {
 	if e.Case == 0 || e.Status != StatusReported || r.month() == "" {
 		return ""
@@ -208,7 +210,7 @@ func (r Run) outsider(bank string) string {
 	return "not a member"
 }
 
-// html returns the report for an investigator.
+// html returns the contents of report.html.
 func (r *Result) html() []byte {
 	p := r.report()
 	text := r.render(p)
@@ -224,11 +226,11 @@ func (r *Result) render(p reportView) []byte {
 	explain := r.explainer()
 	return htmlreport.Render(p, template.FuncMap{
 		"amountsWarning": Match.amountsWarning,
-		"statuses":  func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
-		"score":     func(x float64) string { return number(x, 4) },
-		"page":      func() *reportView { return &p },
-		"reasons":   func(id string) []string { return r.work().grounds[id].reasons },
-		"reference": func(number int) string { return p.Cases[number-1].Reference },
+		"statuses":       func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
+		"score":          func(x float64) string { return number(x, 4) },
+		"page":           func() *reportView { return &p },
+		"reasons":        func(id string) []string { return r.work().grounds[id].reasons },
+		"reference":      func(number int) string { return p.Cases[number-1].Reference },
 
 		"stem": r.stem, "command": r.requestCommand,
 		"earlierReport": r.earlierReport, "reportedEarlier": r.reportedEarlier,
@@ -236,7 +238,8 @@ func (r *Result) render(p reportView) []byte {
 		"mainSource": explain.mainSource, "rankLine": explain.rankLine, "arithmetic": explain.explainScore,
 		"linked": (*Entry).isFlagged, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.placeAlone,
-		"rows": r.rowCounts, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
+		"rows": r.rowCounts, "idle": r.idle, "revealed": r.revealed,
+		"settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions, "file": r.Run.FileName, "totals": r.totals,
 	})
 }

@@ -58,14 +58,15 @@ func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.Fil
 }
 
 // RequestsFor returns an HTML page and a CSV file for each bank to be asked about the named cases.
-// They list the payments between a case's uncleared alerts and its accounts marked "ask" or, if all
-// is set, all its counterparties at other banks. Each account at an unknown bank gets a separate
-// request.
+// The files list the payments between a case's uncleared alerts and the counterparties marked
+// "ask". If the all parameter is true, every counterparty at another bank is included. Each account
+// at an unknown bank gets a separate request.
 //
-// Each name is a [Case.Reference] or a case number in casesFile, this result's cases.csv. The notes
-// list each case's accounts, which may have changed since the user copied the name.
+// casesFile is the path of this result's cases.csv, and each name is a [Case.Reference] or a case
+// number in that file. The returned notes list each case's accounts, which may have changed since
+// the user read the report.
 func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []disk.File, notes []string, _ error) {
-	text, readErr := disk.ReadText(casesFile) // read once, since a rebuild may replace the file
+	text, readErr := disk.ReadText(casesFile) // read only once, since regenerating the report replaces the file
 	scopes, err := r.readScopes(casesFile, text, all)
 	if err := cmp.Or(readErr, err); err != nil {
 		return nil, nil, fmt.Errorf("%w: run riskprop report to regenerate the cases", err)

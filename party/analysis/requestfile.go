@@ -22,8 +22,9 @@ import (
 // maxRequest is the size limit for a request file, in bytes.
 const maxRequest = 8 << 20
 
-// readRequest parses a request file. It returns the payments, with their day field unset, and the
-// account asked about for each payer-payee pair.
+// readRequest parses another bank's request file. It returns the listed payments, whose day field
+// is still NaN, and a map from each payer-payee pair to the account at this bank that is asked
+// about.
 func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 	text, err := config.ReadFile(path, maxRequest)
 	if err != nil {
@@ -68,7 +69,7 @@ func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 	return rows, byPair, nil
 }
 
-// parseBooking parses cells in the order of requestColumns.
+// parseBooking parses one payment row. Its cells must be in the order of requestColumns.
 func parseBooking(table *tabular.Reader, cells []string) (booking, error) {
 	from, to := ledger.Endpoint{Bank: cells[1], ID: cells[0]}, ledger.Endpoint{Bank: cells[3], ID: cells[2]}
 	b := booking{pair: pairOf(from, to), count: 1, when: cells[7], day: math.NaN()}
@@ -86,8 +87,8 @@ func parseBooking(table *tabular.Reader, cells []string) (booking, error) {
 	return b, nil
 }
 
-// readMargin returns the payments booked just before or after the run's periods, for the pairs in
-// asked.
+// readMargin returns the payments booked just before or after the run's periods, for the
+// payer-payee pairs in the asked map. It reads adjacent.csv or, if that is missing, margin.csv.
 func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (rows []booking, err error) {
 	for _, name := range []string{config.AdjacentFile, config.MarginFile} {
 		path := filepath.Join(r.Folder, name)
@@ -97,7 +98,9 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 		} else if err != nil {
 			return nil, err
 		}
-		repeats := name == config.MarginFile && r.book().periods // margins may duplicate other periods' rows
+		// With several periods, margin.csv may repeat payments that are already booked in another
+		// period.
+		repeats := name == config.MarginFile && r.book().periods
 		columns := slices.Concat(requestColumns[:7], []string{"date"})
 		err = eachRowOf(path, text, columns, 5, func(table *tabular.Reader, cells []string) error {
 			b, err := parseBooking(table, cells) // margin files may omit amounts; such rows are skipped
@@ -112,15 +115,16 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 	return nil, nil
 }
 
-// hasCoarseMargin reports whether prepare saw payments outside the month but wrote only margin.csv,
-// as release 0.3.0 does. That file has one total per pair and omits pairs that also occur within
-// the month.
+// hasCoarseMargin reports whether "riskprop prepare" saw payments outside the month but
+// adjacent.csv is missing, as in data from release 0.3.0. The fallback, margin.csv, has only one
+// total per payer-payee pair and omits pairs that also occur within the month.
 func (r *Result) hasCoarseMargin() bool {
 	_, err := os.Stat(filepath.Join(r.Folder, config.AdjacentFile))
 	return err != nil && r.totals().Rows.Outside > 0
 }
 
-// dated returns b with day computed from its ISO date, or NaN if the date does not parse.
+// dated returns a copy of b with b.day computed from b.when. The day is NaN unless b.when is an ISO
+// date.
 func (b booking) dated() booking {
 	b.day = math.NaN()
 	if date, err := time.Parse(time.DateOnly, b.when); err == nil {
@@ -129,8 +133,8 @@ func (b booking) dated() booking {
 	return b
 }
 
-// dateInterpretations returns a dated copy of rows, using the layout that parses the most dates. It
-// returns several copies if the order of day and month is ambiguous.
+// dateInterpretations returns a copy of rows with the dates parsed, using the layout that fits the
+// most rows. If the order of day and month is ambiguous, it returns a copy for each reading.
 func dateInterpretations(rows []booking) (all [][]booking) {
 	most := 0
 	for _, layout := range []string{"DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY",

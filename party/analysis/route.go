@@ -10,9 +10,9 @@ import (
 	"riskprop/party/internal/prose"
 )
 
-// Route summarizes where the money of a case comes from, which accounts it passes through and where
-// it goes. from and to each cover the full amount, and are empty if there are no such payments.
-// Account ids are not escaped.
+// Route returns three phrases that say where the money of a case comes from, which accounts it
+// passes through and where it goes. The first accounts for all the money received and the last for
+// all the money paid; each is empty if there is none. Account ids are not escaped.
 func (c *Case) Route() (from, through, to string) {
 	through = c.Alerts[0].ID
 	if len(c.Alerts) > 1 {
@@ -24,8 +24,8 @@ func (c *Case) Route() (from, through, to string) {
 }
 
 // describeSide breaks down the total received or paid into cash, unnamed accounts, the main
-// counterparties (if they make up at least half) and the rest. Every item but the last shows its
-// percentage.
+// counterparties and the rest. The last two are merged if the main counterparties make up less than
+// half of total. Every item but the last shows its percentage.
 func describeSide(all []cases.Party, total float64, cashName string, cash float64) string {
 	var names, shares []string
 	add := func(name string, amount float64) {

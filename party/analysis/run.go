@@ -48,26 +48,28 @@ type Run struct {
 	Protocol int     `json:"protocol,omitempty"`
 	Matching []Match `json:"matching,omitempty"`
 	// Unconfirmed holds the ledger indexes of incoming edges that the paying bank does not list.
-	// They are included with a score of 0. With the neighbourhood method, it also holds outgoing
-	// edges.
+	// They are scored as if the counterparty had a score of 0. With the neighbourhood method,
+	// Unconfirmed also includes outgoing edges.
 	Unconfirmed []int `json:"unconfirmed_income,omitempty"`
 
 	Method    string  `json:"method,omitempty"`     // empty for the flow method
 	Noise     float64 `json:"noise,omitempty"`      // σ of the noise on the scores from other banks
-	OpenShare float64 `json:"open_share,omitempty"` // fraction of scores to open; 0 means all
-	Opened    int     `json:"opened,omitempty"`     // number of joint scores (neighbourhood or AlertShare only)
+	OpenShare float64 `json:"open_share,omitempty"` // fraction of scores to decrypt; 0 means all
+	// Opened is the number of joint scores released to this bank. It is set only with the
+	// neighbourhood method or AlertShare.
+	Opened int `json:"opened,omitempty"`
 
 	// AlertShare is the largest fraction of accounts that may get a joint score, or 0 for no limit.
 	AlertShare float64 `json:"alert_share,omitempty"`
 
-	Transcript string `json:"transcript,omitempty"` // hash over the session's heads, as shown by an audit
+	Transcript string `json:"transcript,omitempty"` // the session's transcript hash, which an audit also prints
 
 	SupersededBy string `json:"superseded_by,omitempty"` // session that reran the month; see Supersede
 
 	Absent []string `json:"absent,omitempty"` // members that did not take part this month
 	Local  *Local   `json:"local,omitempty"`  // nil unless this is a local report
 
-	DataFolder string `json:"data_folder,omitempty"` // relative to the run's folder, with slashes
+	DataFolder string `json:"data_folder,omitempty"` // slash-separated path, relative to the run's folder
 }
 
 // marshal returns the text of run.json.
@@ -113,10 +115,12 @@ type Data struct {
 	Accounts int    `json:"accounts"`
 	Payments int    `json:"payments"` // number of distinct (source, destination, period) triples
 
-	Private int `json:"private_scores,omitempty"` // number of accounts with a partly private initial score
+	// Private counts the accounts whose initial score has a part that is not propagated to other
+	// banks.
+	Private int `json:"private_scores,omitempty"`
 }
 
-// LeftOut counts the input rows excluded from scoring, by reason.
+// LeftOut records the accounts and payments excluded from scoring, by reason.
 type LeftOut struct {
 	Unscored    int    `json:"accounts_without_score"`     // paying accounts that have no score
 	Kinds       int    `json:"payments_of_left_out_kinds"` // payments excluded by Rules.LeaveOut
@@ -124,9 +128,9 @@ type LeftOut struct {
 	ToOutside   int    `json:"payments_to_other_banks"`    // payments to non-participants
 	Peers       []Peer `json:"payments_not_agreed,omitempty"`
 
-	// Dropped holds the ledger indexes of incoming edges that the paying bank excludes or, in
-	// protocol 4, lists differently. It cannot be derived from this bank's data. With the
-	// neighbourhood method, it also holds outgoing edges.
+	// Dropped holds the ledger indexes of incoming edges that were ignored because the paying bank
+	// excludes them or, in protocol 4, lists them differently. With the neighbourhood method,
+	// outgoing edges are included too. The list cannot be derived from this bank's data alone.
 	Dropped []int `json:"income_not_agreed,omitempty"`
 
 	Small int `json:"edges_below_min_amount,omitempty"` // edges below MinAmount in this bank's data
@@ -141,7 +145,7 @@ type Peer struct {
 	AmountsDiffer int    `json:"amounts_differ"`
 }
 
-// newRun describes a run with the parameters of a session.
+// newRun returns a Run initialized from the session manifest m.
 func newRun(m schema.PropagateManifest, banks []string) Run {
 	run := Run{Session: m.Session, Banks: banks, Periods: int(m.Periods), Parameters: make(map[string]string)}
 	run.Protocol = int(m.Protocol())
@@ -154,7 +158,7 @@ func newRun(m schema.PropagateManifest, banks []string) Run {
 	for _, f := range m.Fields() {
 		run.Parameters[f.Name] = f.Value
 	}
-	if m.Key == [32]byte{} && (!m.OwnKey() || m.Roster == [32]byte{}) { // computed in the clear
+	if m.Key == [32]byte{} && (!m.OwnKey() || m.Roster == [32]byte{}) { // computed without encryption
 		run.Parameters["key"], run.Parameters["roster"] = "", ""
 	}
 	return run
@@ -172,9 +176,10 @@ func (r *Run) setMatching(l *ledger.Ledger, m ledger.Matching) {
 	}
 }
 
-// deltas formats the δ of each iteration, hiding the session's rounding to binary fractions.
+// deltas formats the damping factor δ of each iteration. It limits the digits to hide the error
+// from the session's rounding of δ to a binary fraction.
 func (r Run) deltas() string {
-	if r.AlertShare > 0 { // δ has fewer bits here, so nine digits would show the rounding
+	if r.AlertShare > 0 { // δ is rounded more coarsely with alert_share, so nine digits would show the error
 		return cmp.Or(r.Parameters["delta"], "none")
 	}
 	list := make([]string, len(r.Delta))
@@ -202,7 +207,8 @@ func (r Run) minSources() int {
 	return k
 }
 
-// exceptions explains why alert_share may not release a score despite a high joint rank.
+// exceptions returns the report's explanation of why a high-ranking joint score might not be
+// released under alert_share.
 func (r Run) exceptions() string {
 	text := "with ties at the cut-off broken at random"
 	if k := r.minSources(); k > 0 {
@@ -212,11 +218,11 @@ func (r Run) exceptions() string {
 	return text
 }
 
-// hasBasis reports whether scores.csv has the column basis.
+// hasBasis reports whether scores.csv has a "basis" column, which says how each score was obtained.
 func (r Run) hasBasis() bool { return r.Rules.Neighbourhood || r.AlertShare > 0 }
 
-// floor returns the lowest score, which an account gets if neither it nor its neighbours have any
-// risk.
+// floor returns the lowest possible score: that of an account with no risk of its own and none from
+// its neighbours.
 func (r Run) floor() float64 { return ledger.Rules(r.Rules).Score(ledger.Account{}, 0).Final }
 
 // Result holds one bank's output from a run.
@@ -227,28 +233,30 @@ type Result struct {
 	Limits   Limits
 	Folder   string // data folder, which may contain reasons.csv; set by Read
 
-	// Paths used in the commands that the report prints. Read sets RunFolder. ReportFolder is
-	// needed if it differs from RunFolder, and Config if commands run outside the configuration
-	// file's folder.
+	// Paths for the command lines that the report suggests. [Read] sets RunFolder. Set ReportFolder
+	// if the report is written elsewhere. Set Config, the path of the configuration file, if the
+	// commands are run outside that file's folder.
 	RunFolder, ReportFolder, Config string
 
 	ledger    *ledger.Ledger                // in compact form; Payments is never nil
 	network   *network                      // graph built from ledger
-	previous  *previous                     // nil unless Follow was called
-	unmatched func(folder string) disk.File // nil unless the result is from Joint
-	own       storedRun                     // stored state of this run; see Freeze
-	history   []storedRun                   // see ReadHistory
+	previous  *previous                     // earlier run to compare with; nil unless Follow was called
+	unmatched func(folder string) disk.File // builds unmatched.csv; nil unless the result is from Joint
+	own       storedRun                     // this run's alerts, as recorded by Freeze
+	history   []storedRun                   // the bank's earlier runs, loaded by ReadHistory
 
 	withheldRanks []int // sorted RankAlone values of the accounts with withheld scores
 
-	// Computed on first use and cached.
+	// book returns the payment index, and work the alerts and cases. Both compute their result on
+	// first use.
 	book func() *book
 	work func() *casework
 
 	factCache *factCache // shared by the explainers of this result
 }
 
-// Currency returns the currency given in the transactions or recorded by prepare, or "" if unknown.
+// Currency returns the currency given in the transactions or recorded by "riskprop prepare", or ""
+// if it is unknown.
 func (r *Result) Currency() string {
 	return cmp.Or(r.ledger.Payments.Currency, config.PreparedCurrency(r.Folder))
 }
@@ -368,7 +376,8 @@ func (r *Result) Files(folder string) []disk.File {
 	run := r.Run
 	run.DataFolder = relativePath(r.RunFolder, r.Folder)
 	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: run.marshal()}}
-	// Write the frozen alerts before the cases: once the cases exist, Freeze does nothing.
+	// Write the alerts recorded by Freeze before cases.csv. Freeze does nothing once cases.csv
+	// exists, so in the opposite order an interruption could lose them.
 	if r.own.state == stateRecorded {
 		path := filepath.Join(folder, r.Run.FileName(FrozenFile))
 		list = append(list, disk.File{Path: path, Data: marshal(r.own.frozen)})

@@ -11,20 +11,21 @@ import (
 )
 
 const (
-	namedSenders = 2   // most payers or payees to list by name; larger groups are counted
+	namedSenders = 2   // maximum number of payers or payees to name; larger groups get a count
 	nearlyAll    = 0.9 // an account above this share of the total is named even in a larger group
 )
 
-// sendersFact describes the payments that may have carried risk to a: from other banks if foreign
-// is set, otherwise from this bank. It covers all of them, because the largest need not be the
-// risky one. It returns the zero value if there are none.
+// sendersFact describes a's payments with the accounts that may have passed risk to it. These
+// accounts are at other banks if foreign is true, and at this bank otherwise. All of them are
+// covered, because the largest payment need not be the risky one. If there are none, the result is
+// the zero fact.
 func (x explainer) sendersFact(a Account, foreign bool) fact {
 	b, all := x.book(), x.senders(a, foreign)
 	if len(all) == 0 {
 		return fact{}
 	}
-	// A widely used account, such as a large employer, would have raised many other accounts too, so
-	// its payments come last.
+	// A widely used account, such as a large employer, is an unlikely source of the risk, because
+	// it would have raised many other scores too. Mention its payments last.
 	others, wide := make(endpoints), make(endpoints)
 	for e := range all {
 		if foreign && b.widelyUsedEndpoint(e) {
@@ -81,7 +82,7 @@ func (x explainer) senders(a Account, foreign bool) endpoints {
 	return all
 }
 
-// itemize describes the money that a received and paid in rows, starting with the larger total.
+// itemize describes how much account a received and paid in the given rows, larger total first.
 func (x explainer) itemize(a Account, rows []ledger.Payment) string {
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
 	balance := 0.0

@@ -26,16 +26,17 @@ func findScores(path string) string {
 	if filepath.Ext(path) == ".csv" {
 		return path
 	}
-	run, _ := readRun(path) // the callers report the error
+	run, _ := readRun(path) // callers that need run.json read it again and report the error
 	return filepath.Join(path, run.FileName(config.ScoresFile))
 }
 
 // Folder returns a run's folder. path may name the folder or its scores.csv.
 func Folder(path string) string { return filepath.Dir(findScores(path)) }
 
-// Read loads a stored result. data is the bank's data folder, unchanged since the run; MONTH in it
-// expands to the run's month. scoresFile is scores.csv or its folder, which must also contain
-// run.json. Labels are not read: see [Result.ReadLabels].
+// Read loads a stored result. data is the path of the bank's data folder, whose contents must not
+// have changed since the run. The placeholder MONTH in that path expands to the run's month.
+// scoresFile is scores.csv or its folder, which must also contain run.json. Labels are not read:
+// see [Result.ReadLabels].
 func Read(data, scoresFile string) (*Result, error) {
 	return ReadWith(cache.Reader{}, data, scoresFile)
 }
@@ -114,10 +115,10 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 	return l, data, nil
 }
 
-// capacityOf returns the open-alert limit that the monthly command last used for the data folder,
-// or 0.
+// capacityOf returns the configured number of open alerts that "riskprop monthly" recorded in the
+// data folder, or 0 if there is none.
 func capacityOf(data string) int {
-	record, _ := store.PeekRecord(data) // optional; the monthly command writes it and reports corruption
+	record, _ := store.PeekRecord(data) // the record is optional, and "riskprop monthly" reports a corrupt one
 	return max(record.Alerts, 0)
 }
 
@@ -136,7 +137,8 @@ func (a *Account) checks() [len(checkedColumns)]columnCheck {
 
 func (c columnCheck) fails(x float64) bool { return math.Abs(x-c.want) > max(c.tolerance, 1e-5*x) }
 
-// checkColumns returns an error for the first wrong value in the file's checkedColumns.
+// checkColumns compares the checkedColumns of the scores.csv at path with the recomputed values,
+// and returns an error for the first mismatch.
 func (r *Result) checkColumns(path string) error {
 	return eachRow(path, append([]string{"id"}, checkedColumns[:]...), 1, func(cells []string) error {
 		at, found := r.ledger.Index(cells[0])
@@ -179,7 +181,8 @@ func readStored(path string) (Run, []ledger.Score, error) {
 	return run, scores, err
 }
 
-// checkBasis returns an error if the columns g and basis were removed or changed.
+// checkBasis checks the "g" and "basis" columns of scores.csv. With the neighbourhood method, each
+// score must follow from its g. The number of scores marked as joint must equal run.Opened.
 func checkBasis(run Run, scores []ledger.Score) error {
 	const tolerance = 0.001 // a spreadsheet may have rounded to four decimals
 	joint := 0

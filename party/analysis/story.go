@@ -11,9 +11,10 @@ import (
 // ranked returns the number of accounts that have a rank.
 func (r *Result) ranked() int { return len(r.Accounts) - r.Run.Withheld }
 
-// placeAlone returns a.RankAlone without counting withheld accounts, which would otherwise make
-// every account below them appear to gain a place. An account that has risk only in the joint
-// result is placed last, because the rank shared by all zero scores can be misleadingly high.
+// placeAlone returns a.RankAlone, adjusted to be comparable with a.Rank. It skips accounts with
+// withheld scores, which have no joint rank; otherwise every account below them would appear to
+// gain a place. An account that has risk only in the joint result is placed last, because the rank
+// shared by all zero scores can be misleadingly high.
 func (r *Result) placeAlone(a Account) int {
 	if !r.Run.hasRisk(a.Alone()) && r.Run.hasRisk(a.Final) {
 		return r.ranked()
@@ -27,7 +28,8 @@ func (a Account) raised() bool {
 	return !a.Withheld && !a.Local && a.Final-a.Alone() > alertExactness*a.Final
 }
 
-// gain returns the number of places by which other banks' data raised a in the ranking.
+// gain returns the number of places that the account rose in the ranking because of other banks'
+// data.
 func (r *Result) gain(a Account) int {
 	if !a.raised() {
 		return 0
@@ -35,8 +37,9 @@ func (r *Result) gain(a Account) int {
 	return max(0, r.placeAlone(a)-a.Rank)
 }
 
-// Story illustrates the benefit of the joint run by describing the alert that gained the most
-// places, among the top ten open alerts on the [New] list. It returns "" if none gained.
+// Story illustrates the benefit of the joint run. Of the top ten open alerts that have a joint
+// score and are on the [New] list, it describes the one whose rank rose most. It returns "" if none
+// rose.
 func (r *Result) Story() string {
 	var first []Account
 	for _, a := range r.work().Alerts {
@@ -53,7 +56,7 @@ func (r *Result) Story() string {
 	return human.Printable(first[0].ID) + " " + r.explainer().ranks(first[0])
 }
 
-// ranks describes how a ranks with and without the other banks' data.
+// ranks describes the account's rank with and without the other banks' data.
 func (x explainer) ranks(a Account) string {
 	opened := x.ranked()
 	joint, alone := ordinal(a.Rank, opened), ordinal(x.placeAlone(a), opened)

@@ -10,9 +10,10 @@ import (
 	"riskprop/schema"
 )
 
-// Supersede marks the results in dir as superseded, in run.json and at the top of report.html. by
-// names the newer session; if empty, the mark is removed. Only changed files are written, so a
-// second call completes an interrupted one. Missing files are not an error.
+// Supersede marks the results in dir as superseded, in run.json and at the top of report.html. The
+// by argument names the newer session; if it is empty, the mark is removed. Each file is checked
+// separately and written only if it changes, so an interrupted call can be repeated. Missing files
+// are not an error.
 func Supersede(dir, by string) error {
 	if err := schema.ValidateSession(by); err != nil && by != "" {
 		return err

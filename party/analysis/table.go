@@ -26,7 +26,7 @@ type Account struct {
 	Income        float64 // total income over all periods
 	OwnFunds      float64 // fraction of Income that has no payer, from 0 to 1
 	Unconfirmed   float64 // income that the paying banks do not list
-	ForeignPayers int     // accounts at other banks that have paid the account
+	ForeignPayers int     // number of payers at other banks, excluding unconfirmed ones
 	MainBank      string  // bank of the largest payer; empty if there are no payers
 	MainShare     float64 // largest payer's fraction of Income, from 0 to 1
 	List          List
@@ -41,7 +41,7 @@ type Account struct {
 	number        uint32  // index in the ledger
 	neighbourhood bool    // whether the run used the neighbourhood method
 	limited       bool    // whether the run used alert_share
-	aloneRest     float64 // local baseline score minus Self and OwnBank
+	aloneRest     float64 // part of [Account.Alone] not covered by Self and OwnBank
 }
 
 // List identifies one of an analyst's two work lists.
@@ -107,10 +107,10 @@ func table(n *network, scores []ledger.Score, run Run) []Account {
 // stride is the number of accounts or edges per batch in parallel loops.
 const stride = 1 << 10
 
-// place holds the position and rank of a score.
+// place holds a score's rank and the position of its account in the ledger and in the result table.
 type place struct {
 	account, row int // indexes into the ledger's accounts and the result table
-	rank, lower  int // see [ranking.of]; 0 if the score is withheld
+	rank, lower  int // 1-based rank and number of lower scores; both 0 if the score is withheld
 }
 
 // placesOf returns the place of each score and the number of ranked scores.
@@ -136,7 +136,7 @@ func placesOf(l *ledger.Ledger, scores []ledger.Score) (places []place, ranked i
 	return places, len(joint)
 }
 
-// indexOf is like [ledger.Ledger.Index] but tries the index hint before searching.
+// indexOf is like [ledger.Ledger.Index] but checks l.Accounts[hint] before searching.
 func indexOf(l *ledger.Ledger, id string, hint int) (int, bool) {
 	if hint < len(l.Accounts) && l.Accounts[hint].ID == id {
 		return hint, true
@@ -147,7 +147,7 @@ func indexOf(l *ledger.Ledger, id string, hint int) (int, bool) {
 // list classifies a as New or Known. Its score must not be withheld.
 func (a *Account) list() List {
 	before := a.Initial
-	if a.neighbourhood { // this method slightly raises even a score of 0
+	if a.neighbourhood { // the neighbourhood method slightly raises even a score of 0
 		before = max(before, a.Self)
 	}
 	if a.Rise() > 0 && a.Final >= 2*before {
@@ -156,9 +156,10 @@ func (a *Account) list() List {
 	return Known
 }
 
-// split sets the score's components, given the account's own contribution (self) and the whole
-// bank's (alone). A remainder below exactness is treated as rounding error from the encrypted
-// computation. With alert_share the tolerance is larger.
+// split divides a.Final into Self, OwnBank and OtherBanks, given the contributions of the account
+// itself (self) and of the whole bank (alone). A tiny remainder is treated as rounding error from
+// the encrypted computation instead of being attributed to other banks. The tolerance is the
+// constant exactness, or up to alertExactness with alert_share.
 func (a *Account) split(self, alone float64) {
 	a.Self = self
 	a.OwnBank = round(alone - self)
@@ -176,9 +177,9 @@ func (a *Account) split(self, alone float64) {
 	}
 }
 
-// clampParts corrects the components when the score does not exceed this bank's contribution, which
-// noise can cause. It fills Self, then OwnBank, so that none is negative. It also zeroes OtherBanks
-// for a local score.
+// clampParts corrects the components of a score that is local or does not exceed this bank's own
+// contribution (inside), as can happen with noise. It sets OtherBanks to 0 and assigns the score
+// first to Self and then to OwnBank, so that no component is negative.
 func (a *Account) clampParts(self, inside float64) {
 	if a.Withheld || (!a.Local && a.Final >= inside+exactness) {
 		return
@@ -207,11 +208,11 @@ func (a *Account) setIncome(n *network, in income) {
 	}
 }
 
-// exactness is the tolerance for comparing scores. Encrypted and plaintext results differ by less
-// than this.
+// exactness is the tolerance for comparing scores. It allows for the rounding error of the
+// encrypted computation, except under alert_share; see alertExactness.
 const exactness = 1e-9
 
-// alertExactness is the tolerance for scores released under alert_share, which have fewer bits.
+// alertExactness is the tolerance for scores released under alert_share, which are less precise.
 const alertExactness = 1e-5
 
 // ranking is a sorted list of quantized scores, used to look up ranks.
@@ -252,7 +253,8 @@ func (r ranking) of(score float64) (rank, lower int) {
 
 func quantize(x float64) float64 { return math.Round(x / exactness) }
 
-// round rounds to the decimals of scores.csv, so that the sums in the file are exact.
+// round rounds x to the precision of scores.csv, so that a score's components add up exactly in the
+// file.
 func round(x float64) float64 {
 	// Fast path: for |x| < 4, the error in x*scale is below 0.001, which matters only near a
 	// rounding tie.

@@ -18,7 +18,7 @@ type Transfer struct {
 	Bank   string   `json:"bank,omitempty"`
 	Amount float64  `json:"amount"`
 	Count  int      `json:"count"`
-	First  string   `json:"first,omitempty"` // see [cases.Span.First]
+	First  string   `json:"first,omitempty"` // time of the first payment; see [cases.Span.First]
 	Last   string   `json:"last,omitempty"`
 	Kinds  []string `json:"kinds,omitempty"`
 

@@ -18,7 +18,7 @@ type arrow struct {
 
 	amount, time string // first and second line of the label
 	route        []layered.Point
-	bend         float64 // see [bendOf]
+	bend         float64 // position of the curve's bend, from 0 to 1; see [bendOf]
 }
 
 // bendOf returns where edge bends, as a fraction of its length. Edges that fan in or out bend near
@@ -65,7 +65,8 @@ func (a arrow) at(segment int, t float64) layered.Point {
 	}
 }
 
-// clearance returns the approximate distance from p to the arrow.
+// clearance returns the approximate distance from p to the arrow, or +Inf if the arrow does not
+// span p.X.
 func (a arrow) clearance(p layered.Point) float64 {
 	least := math.Inf(1)
 	for piece := range len(a.route) - 1 {

@@ -16,17 +16,19 @@ import (
 )
 
 const (
-	drawnArrows = 40   // arrow limit, which essential links may exceed; see [Network.majorLinks]
-	frameWidth  = 1310 // pixels; fits five layers, which the page shows at 90% scale
+	drawnArrows = 40   // soft limit on the arrows in a graph; see [Network.majorLinks]
+	frameWidth  = 1310 // preferred maximum width in pixels; fits five columns of nodes, shown at about 90%
 )
 
 // Network holds the accounts and payments of a case, as input to [Draw].
 type Network struct {
-	Alerts         []*Node                   // drawn even without an arrow
-	Nodes          map[ledger.Endpoint]*Node // accounts may share a node; unlisted ones go into summary nodes
+	Alerts []*Node // nodes of the alerts, drawn even if they have no arrow
+	// Nodes maps accounts to their nodes, which may be shared. Accounts that are not in the map are
+	// grouped into summary nodes such as "other payers".
+	Nodes          map[ledger.Endpoint]*Node
 	Flows          []cases.Flow
-	Turnover       float64 // case turnover, used to omit relatively small summary flows
-	PaymentsAnchor string  // hyperlink target of summary nodes
+	Turnover       float64 // turnover of the case, used to decide which summary nodes are too small to draw
+	PaymentsAnchor string  // HTML id that summary nodes such as "other payers" link to
 }
 
 // Graph is the money flow of a case, ready for SVG.
@@ -35,7 +37,7 @@ type Graph struct {
 	Down          bool // top-to-bottom layout; X and Y are swapped in Nodes and Arrows
 	Nodes         []*Node
 	Arrows        []arrow
-	Omitted       float64 // total amount of the major flows dropped by the arrow limit
+	Omitted       float64 // total amount of the flows omitted because of the drawnArrows limit
 	Labels        []label
 }
 
@@ -112,10 +114,12 @@ func Draw(network Network) Graph {
 	return g
 }
 
-// majorLinks selects the links that are large or join two alerts, up to drawnArrows. Essential
-// links are exempt from that limit: a maximum spanning forest, which shows why each account belongs
-// to the case, and each alert's largest link in each direction, unless it is small. omitted is the
-// total amount dropped by the limit.
+// majorLinks selects the links to draw from a list sorted by descending amount. It picks links that
+// are large or join two alerts until it has drawnArrows of them; omitted is the total amount that
+// this limit excludes. Two kinds of link are drawn regardless of the limit:
+//
+//   - the links of a maximum spanning forest, which show why each account belongs to the case
+//   - each alert's largest incoming and outgoing link, unless it is small
 func (network Network) majorLinks(links []link) (drawn []link, omitted float64) {
 	isAlert := func(n *Node) bool { return slices.Contains(network.Alerts, n) }
 	pays, receives := make(map[*Node]bool), make(map[*Node]bool)
@@ -176,8 +180,8 @@ func (network Network) links() (links []link) {
 	return links
 }
 
-// addSummaryNode creates a node for the end of l, if any, that represents cash or counterparties
-// not drawn individually.
+// addSummaryNode fills in the missing end of l, if there is one. The new node represents cash or
+// the counterparties that are not drawn individually.
 func (l *link) addSummaryNode(anchor string) {
 	sum := func(name, detail string) *Node {
 		n := NewNode("sum", anchor, name, detail)

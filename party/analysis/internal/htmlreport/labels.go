@@ -26,9 +26,9 @@ func (l label) overlaps(other label) bool {
 	return math.Abs(l.Y-other.Y) < lineHeight && math.Abs(l.X-other.X) < characterWidth*float64(characters)/2
 }
 
-// placeLabels puts each label where its arrow is farthest from the others, preferring spots that
-// also fit the date line. It drops lines that would overlap or could be mistaken for another
-// arrow's label.
+// placeLabels positions the label of each arrow. It prefers spots where both the amount and the
+// date fit, and then the spot farthest from other arrows. It omits text that would overlap another
+// label or seem to belong to another arrow.
 func placeLabels(arrows []arrow, down bool) (labels []label) {
 	const enough, least = 48, 7
 	for i, a := range arrows {
@@ -54,7 +54,7 @@ func placeLabels(arrows []arrow, down bool) (labels []label) {
 // spot is a candidate position for an arrow's label.
 type spot struct {
 	layered.Point
-	margin float64 // distance to the nearest layer of nodes or its arrowheads
+	margin float64 // free space between the spot and the nearest column of nodes or arrowheads
 }
 
 // spots returns candidate label positions on the arrow's first and last segments, most central
@@ -70,7 +70,8 @@ func (a arrow) spots() (list []spot) {
 	return list
 }
 
-// linesAt returns the lines of a's label that fit at p without overlapping the labels in placed.
+// linesAt returns the lines of a's label that fit at p without overlapping any label already
+// placed.
 func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 	if down {
 		p.X, p.Y = p.Y, p.X
@@ -89,7 +90,7 @@ func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 	return lines
 }
 
-// shortSpan abbreviates a span for an arrow, as in "8–9 Mar" or "days 3–97".
+// shortSpan formats a time span for an arrow's label, as in "8–9 Mar" or "days 3–97".
 func shortSpan(s cases.Span) string {
 	first, err := time.Parse(time.DateOnly, s.First())
 	last, _ := time.Parse(time.DateOnly, s.Last()) // same format as s.First

@@ -12,14 +12,16 @@ import (
 	markup "golang.org/x/net/html"
 )
 
-// HTML ids of the two notices above the heading. They are edited in place, because the data needed
-// to render the report again may be gone. Reports from released versions use the same ids.
+// HTML ids of the two notices above the report's heading. The notices are edited in the stored
+// HTML, because the data needed to render the report again may be gone. Reports from released
+// versions use the same ids.
 const (
 	supersededID  = "superseded"
 	localReasonID = "reason"
 )
 
-// supersededBanner returns the line that names the superseding session, or nothing if by is empty.
+// supersededBanner returns an HTML notice that the given session supersedes the report, or "" if
+// the session name is empty.
 func supersededBanner(by string) template.HTML {
 	if by == "" {
 		return ""
@@ -29,8 +31,8 @@ func supersededBanner(by string) template.HTML {
 	return template.HTML(fmt.Sprintf("\n"+banner, supersededID, html.EscapeString(human.Printable(by))))
 }
 
-// SetSuperseded returns page with a banner naming the superseding session, by. If by is empty, it
-// removes the banner.
+// SetSuperseded returns page with a banner saying that the given session supersedes the report. An
+// empty session name removes the banner.
 func SetSuperseded(page []byte, by string) []byte {
 	if banner, found := findElement(page, "p", supersededID); found {
 		before := bytes.TrimSuffix(page[:banner.startTag.from], []byte("\n"))
@@ -43,8 +45,8 @@ func SetSuperseded(page []byte, by string) []byte {
 	return slices.Concat(page[:main.to], []byte(supersededBanner(by)), page[main.to:])
 }
 
-// SetLocalReason returns the local report in page with its explanation for the missing joint result
-// replaced by reason. It reports false if page has no such explanation.
+// SetLocalReason takes the HTML of a local report and replaces its explanation of why there is no
+// joint result with reason. It returns nil, false if page has no such explanation.
 func SetLocalReason(page []byte, reason string) ([]byte, bool) {
 	old, found := findElement(page, "span", localReasonID)
 	if !found {

@@ -39,7 +39,8 @@ var (
 // First truncates ids to the few accounts that a case displays by name.
 func First(ids []string) []string { return ids[:prose.Listed(len(ids), 6)] }
 
-// Render returns the page. queries are the template functions that need the result of the run.
+// Render executes the report's templates with data and returns the HTML. queries supplies the
+// template functions that depend on the result of the run.
 func Render(data any, queries template.FuncMap) []byte {
 	// The CDATA markers keep the page well-formed XML. The content security policy has the
 	// script's hash, so the browser runs no other script.

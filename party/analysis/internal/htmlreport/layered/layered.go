@@ -1,6 +1,6 @@
-// Package layered lays out a small directed graph from left to right, by Sugiyama's method: it
-// reverses edges to break cycles, assigns layers by the longest path, and orders each layer by the
-// barycentres of its neighbours.
+// Package layered lays out a small directed graph from left to right, by Sugiyama's method. It
+// reverses edges to break cycles, assigns nodes to layers by the longest path, and orders the nodes
+// in each layer by the mean position (barycentre) of their neighbours.
 package layered
 
 import (
@@ -14,7 +14,8 @@ const (
 	NodeHeight = 44
 
 	nodeGap = 14
-	sweeps  = 6
+	// sweeps is the number of back-and-forth passes that arrange makes to order the nodes.
+	sweeps = 6
 )
 
 // Edge joins two different nodes, which are numbered from 0.
@@ -41,13 +42,15 @@ type vertex struct {
 	neighbours [2][]*vertex // left and right neighbours, one entry per edge
 }
 
-// New lays out a graph. Where edges form a cycle, the last one of them points to the left.
+// New lays out a graph from left to right. An edge that would close a cycle with earlier edges
+// points to the left.
 func New(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeWidth, NodeHeight, 120) }
 
 // Wide is like New but leaves wider gaps between the layers for labels.
 func Wide(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeWidth, NodeHeight, 210) }
 
-// Down lays out a graph from top to bottom. The caller swaps x and y, and width and height.
+// Down lays out a graph from top to bottom. The result is transposed: the caller must swap X with
+// Y, and Width with Height.
 func Down(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeHeight, NodeWidth, 84) }
 
 func layOut(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layout {
@@ -212,7 +215,7 @@ func route(chains [][]*vertex) [][]Point {
 		*vertex
 		right int
 	}
-	taken := make(map[[2]side]int) // ports already used by parallel edges
+	taken := make(map[[2]side]int) // attachment points already used by edges between the same two vertices
 	port := func(s side, other *vertex) Point {
 		all, above := s.neighbours[s.right], taken[[2]side{s, {vertex: other}}]
 		taken[[2]side{s, {vertex: other}}]++
