@@ -13,8 +13,9 @@ const (
 	// per edge, measured by varying --transactions with --key-bits 256. accountBytes is the
 	// remaining cost per account.
 	rowBytes, accountBytes = 115, 250
-	// When memory peaks in a score round, each edge still occupies flowBytes, and garbage adds 10%
-	// to the live heap. Check both with --key-bits 2048.
+	// These apply when memory peaks in a score round. flowBytes is the cost per edge, and
+	// gcOverhead adds 10% to the ciphertexts' memory for uncollected garbage. Check both with
+	// --key-bits 2048.
 	flowBytes, gcOverhead = 25, 1.1
 )
 
@@ -26,15 +27,15 @@ const (
 	// Hidden is the maximum fraction of a download that overlaps with the upload. It is 2 - 2/x,
 	// where x is the x-ahead metric of BenchmarkLink in package node.
 	Hidden = 2. / 3
-	// RoundTrips is the number of network round trips per round: one each for the last part, the
-	// head and the first read.
+	// RoundTrips is the number of network round trips per protocol round: one each to write the
+	// last part, to write the head, and to start reading.
 	RoundTrips = 3
 )
 
 // Fractions of CPU time that do not run in parallel, from cmd/soak's profiles.
 const (
-	// SerialData is a party's serial time in a session, as a fraction of its CPU time outside the
-	// ciphertext rounds. BenchmarkLedger reports it.
+	// SerialData is the serial fraction of a party's CPU time in a session, not counting the rounds
+	// that process ciphertexts. BenchmarkLedger reports it.
 	SerialData = 0.19
 	// SerialLocal is the serial fraction of a month's work outside the protocol rounds.
 	// BenchmarkMonth reports it as local-strict-%.
@@ -67,10 +68,11 @@ func Month(accounts, payments int) int64 {
 // from disk.
 func Server(accounts int) int64 { return int64(accounts) * (64 << 20) }
 
-// Speed holds CPU milliseconds per account, per score update, and per edge in an update, for a
-// 2048-bit key. The values are rough: they are fitted to bench runs with varying --iterations and
-// --transactions, and scaled by operation counts for the ifma and portable backends. Only the check
-// command, which runs no session, uses them.
+// Speed holds the CPU cost of propagation with a 2048-bit key, in milliseconds per account, per
+// update of one score, and per edge summed in an update. The values are rough: they are fitted to
+// bench runs with varying --iterations and --transactions, and scaled by operation counts for the
+// ifma and portable backends. Only the check command uses them, since it runs no session that it
+// could time.
 type Speed struct{ Account, Update, Edge float64 }
 
 // SpeedOf returns the speed of the named arithmetic backend of package modular.

@@ -19,9 +19,9 @@ const (
 	KeySeconds, ComparisonSeconds = 5e-8, 2e-8
 )
 
-// Key returns the mean and 99th percentile of the bytes that the first of n members writes during
-// key generation. No member writes more. It covers the rounds in party/PROTOCOL.md, sections 2.2 to
-// 2.6; later rounds add little.
+// Key estimates the bytes that the busiest of n members, the first in the roster, writes during key
+// generation. It returns the mean and the 99th percentile. The estimate covers the rounds in
+// party/PROTOCOL.md, sections 2.2 to 2.6; later rounds add little.
 func Key(m schema.KeygenManifest, n int) (mean, high int) {
 	form, err := biprime.NewForm(int(m.KeyBits), n)
 	if err != nil {
@@ -29,9 +29,11 @@ func Key(m schema.KeygenManifest, n int) (mean, high int) {
 	}
 	sieve := 2 * n * int(m.Threshold) * len(form.M.Bytes())
 	candidate := sieve + (3*n+3)*form.FieldWidth()
-	// On average, half of the last batch is wasted, plus one batch prepared in advance.
+	// Candidate moduli are tested in batches. On average, half of the last batch is wasted, plus
+	// one batch prepared in advance.
 	spare := 3 * int(m.Batch) / 2
-	// The search is memoryless, so its 99th percentile is ln(100) ≈ 4.6 times the mean.
+	// Candidates succeed independently, so the 99th percentile of the number tried is ln(100) ≈ 4.6
+	// times the mean.
 	return candidate * (form.Expected + spare), candidate * (form.Expected*46/10 + spare)
 }
 
@@ -41,8 +43,8 @@ func Key(m schema.KeygenManifest, n int) (mean, high int) {
 func KeyRead(written int) int { return written * 6 / 5 }
 
 // Comparison estimates the bytes that the busiest of n members writes and reads in the rounds
-// "deal" to "release" (party/PROTOCOL.md, sections 4.5 and 4.6). accounts is the average per
-// member.
+// "deal" to "release" (party/PROTOCOL.md, sections 4.5 and 4.6), given the average number of
+// accounts per member.
 func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int) {
 	if m.AlertShare == 0 {
 		return 0, 0
@@ -61,7 +63,8 @@ func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int)
 }
 
 // Quota returns an upper estimate of the bytes that a bank writes, rounded up to a multiple of 10
-// MB. It allows key generation twice its 99th percentile, which one run in 10,000 exceeds.
+// MB. The size of key generation is random, so Quota budgets twice the 99th percentile. About one
+// run in 10,000 needs more.
 func Quota(keygen schema.KeygenManifest, m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
 	const unit = 10_000_000
 	var accounts, edges int

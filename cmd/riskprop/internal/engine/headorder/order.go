@@ -1,9 +1,10 @@
 // Package headorder checks and rebuilds the order of the heads in a log's common stream.
 //
-// A head is the signed record that ends a member's turn in a round. Members sign it only after
-// reading the previous round, so the order is normally causal. But a lost or truncated common
-// stream is refilled one member at a time. Every record is then intact, yet readers reject the
-// sessions as split views.
+// A head is the signed record that ends a member's turn in a round, and the common stream collects
+// all members' heads. A member signs a head only after reading the previous round, so the order is
+// normally causal. But a lost or truncated common stream is refilled one member at a time, which
+// breaks that order. Every record is then intact, yet readers reject the sessions with a "split
+// view" error.
 package headorder
 
 import (
@@ -22,15 +23,17 @@ type Order struct {
 	rosters []*schema.Roster
 	heads   []head
 	seen    map[string]bool // subjects already added
-	last    map[string]int  // index of each sender's latest head
+	last    map[string]int  // index in heads of each sender's latest head
 	rounds  map[roundID]*round
 
-	// members holds the sorted senders of each session's first round. The rosters cannot supply
-	// them, since a roster may include members that joined after the session.
+	// members maps each session to the sorted names of the senders in its first round. The rosters
+	// cannot supply these names, since a roster may include members that joined after the session.
 	members map[string][]string
 
-	proposals map[proposal]map[string]int // index of each sender's first head with the proposal
-	absent    map[string][]string         // excluded members by session; set by excludeAbsent
+	// proposals holds, for each proposal and sender, the index in heads at which the sender first
+	// made that proposal.
+	proposals map[proposal]map[string]int
+	absent    map[string][]string // excluded members by session; set by excludeAbsent
 }
 
 // roundID identifies a round by its session and the transcript that its heads and votes sign.
@@ -49,7 +52,7 @@ type head struct {
 // round holds the heads, votes and aborts of one round. Heads are identified by their index in
 // Order.heads.
 type round struct {
-	heads   map[string]regularHead // regular heads by sender
+	heads   map[string]regularHead // heads other than votes and aborts, by sender
 	votes   []vote                 // votes in the order added
 	aborted []string               // members that aborted
 }
@@ -95,8 +98,8 @@ func (o *Order) Add(r bus.Record) bool {
 	return true
 }
 
-// classify records the head that Add is about to append as a proposal, or as an abort, vote or
-// regular head of round id.
+// classify records event according to its kind: a proposal to exclude members, or an abort, vote or
+// regular head in the given round. It must be called before the head is appended to o.heads.
 func (o *Order) classify(id roundID, event schema.Event) {
 	if o.rounds[id] == nil {
 		o.rounds[id] = &round{heads: make(map[string]regularHead)}
@@ -118,8 +121,8 @@ func (o *Order) classify(id roundID, event schema.Event) {
 	}
 }
 
-// headsWithout returns the heads of round id, omitting the members in absent, and the next round's
-// id as derived from those heads.
+// headsWithout returns the indexes of the given round's regular heads, omitting the members listed
+// in absent. It also derives the next round's id from those heads.
 func (o *Order) headsWithout(id roundID, absent []string) (heads []int, next roundID) {
 	r, members := o.rounds[id], o.members[id.session]
 	digests := make([][32]byte, len(members))

@@ -10,10 +10,10 @@ import (
 
 // Rebuild returns a common stream containing all heads of the members' streams in causal order, or
 // nil if common needs no repair.
-//
-// It preserves common up to its first out-of-order head, because only that stream's order decides
-// races, such as between an abort and a vote. The remaining heads follow in timestamp order, except
-// where a dependency proves a server's clock wrong.
+// The order of the existing common stream is preserved up to its first out-of-order head, because
+// that order alone decides races, such as between an abort and a vote. The remaining heads follow
+// in timestamp order, except that a head always comes after its dependencies, even if the servers'
+// clocks disagree.
 func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Record) []bus.Record {
 	stored, found := mergeByTime(members), New(rosters...)
 	for _, r := range slices.Concat(common, stored) {

@@ -12,8 +12,8 @@ type proposal struct {
 	absent  schema.Members
 }
 
-// propose records the head that Add is about to append if e proposes excluding members. Repeats of
-// a proposal by the same sender are ignored.
+// propose records sender's proposal to exclude members, if e contains one that sender has not made
+// before. It must be called before the head containing e is appended to o.heads.
 func (o *Order) propose(sender string, e *schema.MonthEvent) {
 	if e.Absent == 0 {
 		return
@@ -27,9 +27,9 @@ func (o *Order) propose(sender string, e *schema.MonthEvent) {
 	}
 }
 
-// excludeAbsent finds attempts that a majority began without some members, and removes those
-// members from o.members, since an excluded bank can still write heads. It returns the proposal
-// heads that must precede each such attempt's first round.
+// excludeAbsent finds attempts that a majority began without some members. An excluded bank can
+// still write heads and so appear in o.members; excludeAbsent removes it and lists it in o.absent.
+// The result maps each such attempt's first round to the proposal heads that must precede it.
 func (o *Order) excludeAbsent() map[roundID][]int {
 	before := make(map[roundID][]int)
 	o.absent = make(map[string][]string)
@@ -56,8 +56,9 @@ func (o *Order) excludeAbsent() map[roundID][]int {
 	return before
 }
 
-// begunBy returns the id of session's first round with members as its roster, and the members'
-// names. The names are nil unless every member has a head in that round.
+// begunBy checks whether the session was begun with exactly the given members as its roster. If
+// each of them has a head in that first round, it returns the round's id and their names. Otherwise
+// it returns zero values.
 func (o *Order) begunBy(session string, members []schema.Member) (roundID, []string) {
 	roster, err := schema.NewRoster(members)
 	if err != nil {

@@ -9,9 +9,10 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Chained returns a copy of l in which each account dominated by one foreign source pays amount
-// along a chain of fictitious accounts. Each link delays the source's values by one iteration,
-// which lets the bank tell the iterations apart. Other banks cannot see these payments.
+// Chained returns a copy of l with chains of fictitious accounts added. Each account that has a
+// dominant source (see [View.Dominant]) pays the given amount along its own chain. Each link delays
+// the source's values by one iteration, which lets the bank tell the iterations apart. Other banks
+// cannot see these payments.
 func (v *View) Chained(l *ledger.Ledger, amount fixed.Amount) *ledger.Ledger {
 	chained := *l
 	chained.Accounts, chained.Edges = slices.Clone(l.Accounts), slices.Clone(l.Edges)

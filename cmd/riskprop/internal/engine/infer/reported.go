@@ -14,8 +14,9 @@ import (
 // nearly 0, so non-negative least squares finds them even among several sources. Which guess is
 // best depends on the data and the noise.
 //
-// If some accounts are closed (their values are not released), additional guesses use their bounds
-// and fall back on suspected, the bank's prior suspicion of each foreign account, on any scale.
+// If some accounts are closed (their values are not released), Reported makes additional guesses
+// from o.Bounds and a prior. The prior is the suspected parameter: the bank's existing suspicion of
+// each foreign account, on any scale.
 func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	if len(v.Foreign) == 0 {
 		return nil
@@ -23,7 +24,7 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	if o.Bounds != nil {
 		guesses = v.guessesWithPrior(o, suspected)
 	}
-	o.Bounds = nil // a rough model of the foreign values can do better without bounds
+	o.Bounds = nil // the model is approximate, so ignoring the bounds may give better guesses
 	if slices.Contains(o.Closed, true) {
 		guesses = append(guesses, v.guessesWithPrior(o, suspected)...)
 	}
@@ -33,7 +34,7 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	}
 	damped := solve(steady, 0.3, 40)
 	guesses = append(guesses, solve(steady, 0.03, 80), damped)
-	if v.isNeighbourhood { // also try without the estimated degrees, which may be inaccurate
+	if v.isNeighbourhood { // add a guess that undoes the scaling by v.Guessed, which may be inaccurate
 		undone := slices.Clone(damped)
 		floats.Div(undone, v.Guessed)
 		return append(guesses, undone)
@@ -42,9 +43,12 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	return append(guesses, v.at(solve(effect, 1e-4, 200), 0))
 }
 
-// guessesWithPrior returns guesses that use suspected as the prior.
+// guessesWithPrior returns guesses for [View.Reported] that are biased towards the suspicion levels
+// in suspected.
 func (v *View) guessesWithPrior(o Opened, suspected []float64) [][]float64 {
-	prior := func(weight float64) []float64 { // scaled to weight times the bank's mean score
+	// prior blends suspected with a constant, and scales the result to average weight times the
+	// bank's mean initial score.
+	prior := func(weight float64) []float64 {
 		half := weight * mean(v.initial) / 2
 		x := filled(len(v.Foreign), half)
 		floats.AddScaled(x, half/cmp.Or(mean(suspected), 1), suspected)
@@ -67,7 +71,7 @@ func Suspected(l *ledger.Ledger) map[ledger.Endpoint]float64 {
 	v := NewView(&both, l.Unmatched(), 0, 0)
 	risks, byAccount := make([]float64, len(v.Foreign)), make(map[ledger.Endpoint]float64)
 	for i, a := range l.Accounts {
-		v.initial[i] = a.Score // full score, including the private part
+		v.initial[i] = a.Score // full score, including the part not sent to other banks
 	}
 	v.outer.addTransposedTo(risks, v.initial)
 	for f, account := range v.Foreign {

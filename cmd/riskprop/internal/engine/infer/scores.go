@@ -13,7 +13,7 @@ import (
 const Tolerance = 0.01
 
 // Estimate holds estimated scores for the accounts in [View.Foreign]. With the neighbourhood
-// method, they are off by the same factor as [View.Guessed].
+// method, any relative error in [View.Guessed] carries over to the estimates.
 type Estimate struct {
 	Expected  []float64 // estimates optimized for squared error
 	Likeliest []float64 // estimates optimized for falling within Tolerance
@@ -23,8 +23,9 @@ type Estimate struct {
 // least squares.
 //
 // It first simulates the session, substituting a random customer of the bank for each foreign
-// account. The simulated variation in scores and noise sets the damping, and the simulated errors
-// are used to correct the estimates for dominant sources.
+// account. The covariance of the simulated values, including their noise, serves as the prior. The
+// estimation errors in the simulation are then used to correct the estimates for the accounts in
+// [View.Dominant].
 func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	if len(v.Foreign) == 0 {
 		return sent, initial
@@ -66,7 +67,7 @@ func (v *View) Bounded(o Opened, e Estimate) Estimate {
 // dryRun holds the results of a locally simulated session.
 type dryRun struct {
 	exact, sent []float64   // foreign values, without noise and with it
-	expected    []float64   // sent, with each value replaced by its iteration's mean
+	expected    []float64   // like sent, but each value is replaced by the mean for its iteration
 	covariances [][]float64 // covariance of the sent values between iterations
 	opened      []float64
 }
@@ -98,8 +99,9 @@ func (v *View) simulate(noise Noise) (r dryRun) {
 	return r
 }
 
-// covariances returns the covariance between the given iteration of values and each iteration of
-// others. It adds a small constant, since other banks' scores may vary even if this bank's do not.
+// covariances returns, for each iteration t, the covariance between v.at(values, iteration) and
+// v.at(others, t). It adds a small constant, since other banks' scores may vary even if this bank's
+// scores are all equal.
 func (v *View) covariances(values []float64, iteration int, others []float64) []float64 {
 	x, list := v.at(values, iteration), filled(len(v.mix), 1e-6)
 	list[iteration] += 1e-7
@@ -119,12 +121,15 @@ func (v *View) predict(weights []float64, offset float64, values []float64) []fl
 	return x
 }
 
-// corrected refines each dominant source's estimate using the sources with similar estimates in the
-// dry run. Likeliest may become their most common true score, or be shifted by their most common
-// error, because least squares alone misses the many scores clustered below the mean.
+// corrected refines the estimate for each source in v.Dominant, using the 100 dominant sources with
+// similar estimates in the simulation. Expected is shifted by their mean error. Likeliest may be
+// replaced by their most common true score, or shifted by their most common error, because least
+// squares alone misses the many scores clustered below the mean.
 func (v *View) corrected(estimates, simulated, truth []float64) Estimate {
 	e := Estimate{slices.Clone(estimates), slices.Clone(estimates)}
-	const neighbours, margin = 100, 0.05 // a gain below margin may be due to chance
+	// A correction must raise the fraction of recovered scores by more than margin; a smaller gain
+	// may be due to chance.
+	const neighbours, margin = 100, 0.05
 	if len(v.Dominant) < neighbours {
 		return e
 	}

@@ -1,9 +1,10 @@
 // Package infer computes what a bank that follows the protocol can learn from its own results.
 //
 // A bank's opened (decrypted) values are known linear combinations of the values sent by foreign
-// accounts, meaning accounts at other banks. The alert_share flags add inequalities. [View.Scores]
-// solves this system for ordinary customers' scores, and [View.Reported] for the few high scores.
-// Both use only one bank's data. They give lower bounds on leakage: a better method may infer more.
+// accounts, meaning accounts at other banks. With alert_share, the bank also learns bounds on the
+// values that stay hidden. [View.Scores] solves this system for ordinary customers' scores, and
+// [View.Reported] for the few high scores. Both use only one bank's data. They give lower bounds on
+// leakage: a better method may infer more.
 package infer
 
 import (
@@ -16,8 +17,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// A source dominates an account if its share of the account's weight from other banks exceeds
-// dominance.
+// dominance is the threshold for a dominant source: a foreign account that supplies more than this
+// fraction of the weight that one of the bank's accounts receives from other banks.
 const dominance = 0.8
 
 // View is one bank's model of a propagation over one period. Each iteration is
@@ -26,8 +27,10 @@ const dominance = 0.8
 //
 // Vectors of foreign values hold one block per iteration, each ordered like Foreign.
 type View struct {
-	Foreign  []ledger.Endpoint // accounts at other banks that send values to this bank
-	Dominant []int             // indexes in Foreign of sources with over 80% of an account's foreign weight
+	Foreign []ledger.Endpoint // accounts at other banks that send values to this bank
+	// Dominant holds the indexes in Foreign of the dominant sources. Each supplies over 80% of the
+	// weight that one of this bank's accounts receives from other banks.
+	Dominant []int
 
 	// The neighbourhood method divides each sent value by the square root of the account's weighted
 	// degree. Roots holds this divisor for the bank's own accounts, and Guessed estimates it for
@@ -36,9 +39,9 @@ type View struct {
 
 	inner, outer    sparse
 	initial         []float64 // initial scores of the bank's accounts
-	isNeighbourhood bool      // neighbourhood method: the first iteration re-adds the initial scores
+	isNeighbourhood bool      // whether the method is neighbourhood rather than flow
 	mix             []float64 // weight of each iteration in the sent score; see Sent
-	senders         []int     // indexes of own accounts that send to other banks
+	senders         []int     // indexes of the bank's accounts that send values to other banks
 }
 
 // NewView returns the view of the bank with ledger l and matching m. delta and iterations configure
@@ -97,8 +100,9 @@ func (v *View) collect(l *ledger.Ledger, m ledger.Matching) []float64 {
 	return totals
 }
 
-// dominated returns the entries of v.outer whose source dominates the receiving account. Weight
-// arriving indirectly through the bank's other accounts is attributed to other sources.
+// dominated returns the entries of v.outer whose source dominates the receiving account; see
+// [dominance]. Weight that arrives through the bank's other accounts counts towards the account's
+// total, but not towards the source's share.
 func (v *View) dominated() sparse {
 	kept := make([]float64, len(v.initial))
 	var ones []float64 // 1 in iterations that contribute to the sent score, otherwise 0
@@ -172,15 +176,17 @@ func (v *View) neighbourhood(totals []float64) {
 	}
 }
 
-// Sent returns an account's sent score: the weighted mean of its values before each iteration.
+// Sent returns an account's "sent score", a weighted mean of the values that it sends during a
+// propagation. values[t] is the account's value before iteration t.
 func (v *View) Sent(values []float64) float64 { return dot(v.mix, values) }
 
-// iterate runs all iterations and returns the bank's final values. In each, it calls foreign with
-// the bank's current values to obtain the values sent by other banks.
+// iterate runs all iterations and returns the bank's final values. In each iteration, the foreign
+// callback receives the bank's current values and returns the values sent by other banks.
 func (v *View) iterate(initial []float64, foreign func(t int, own []float64) []float64) []float64 {
 	own := initial
 	for t := range v.mix {
 		next := make([]float64, len(own))
+		// The neighbourhood method adds the initial scores to the first iteration's result.
 		if v.isNeighbourhood && t == 0 {
 			copy(next, initial)
 		}
@@ -232,7 +238,7 @@ type Opened struct {
 	Values []float64 // decrypted value per account, or its mean over several runs on the same data
 	Closed []bool    // whether each account's value is hidden; nil if none is
 	Noise  Noise     // noise contained in Values
-	Bounds []Bound   // per-account bounds on hidden values, implied by the alert_share flags; may be nil
+	Bounds []Bound   // per-account bounds on hidden values, learned with alert_share; may be nil
 }
 
 // Bound is an interval known to contain a value.
@@ -251,7 +257,8 @@ func (v *View) own() []float64 {
 // fit returns non-negative foreign values, close to prior, that best explain the opened values and
 // bounds in o under the linear map effect.
 func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, iterations int) []float64 {
-	// Ignore upper bounds above this: foreign values rarely reach them, and they slow the solver.
+	// A closed account is skipped if its only useful bound is an upper one that, once normalized,
+	// is at least loose. Foreign values rarely reach such bounds, which slow the solver.
 	const loose = 3
 	rows, bounds := effect.inverseNorms(), make([]Bound, len(o.Values))
 	for a, own := range v.own() {
@@ -268,8 +275,8 @@ func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, 
 	return nonNegativeLeastSquares(effect.scaled(rows), bounds, prior, damping, iterations)
 }
 
-// equations returns the other banks' contribution to each opened value, and a copy of factors. Both
-// are zero for closed accounts.
+// equations returns the other banks' contribution to each opened value, and a copy of the given row
+// scaling factors. Both are set to zero for closed accounts, which removes their equations.
 func (v *View) equations(o Opened, factors []float64) (foreign, rows []float64) {
 	foreign, rows = slices.Clone(o.Values), slices.Clone(factors)
 	floats.Sub(foreign, v.own())

@@ -25,8 +25,9 @@ func seriesOf(log string) string {
 }
 
 // findClashes returns an error for each log name that another consortium uses. If only that
-// consortium has used a series of periodic logs, the whole series clashes, because creating or
-// claiming one of its logs would lock that consortium out of the period.
+// consortium has used a series of monthly or yearly logs, every name in the series is reported.
+// Creating or claiming one of those logs would leave that consortium without its log for the month
+// or year.
 func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map[string]jet.Stored) map[string]error {
 	wanted := make(map[string]bool)
 	for _, log := range logs {
@@ -39,8 +40,8 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 		if !wanted[series] || s.Err != nil {
 			continue
 		}
-		// Other errors can be ignored: commands recheck the owner before changing a log and report
-		// them then.
+		// Errors other than ErrOtherOwner can be ignored here: commands repeat this check before
+		// changing a log, and report any error then.
 		if err := r.handle.Sibling(name).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) {
 			clashes[name] = err
 			foreignSeries[series] = err
@@ -57,6 +58,7 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 	return clashes
 }
 
-// Renamed reports whether p's current log name differs from log other than in its month or year. If
-// so, a clash with another consortium over log is already resolved and is not an error.
+// Renamed reports whether p.Log differs from the given log name, ignoring any month or year suffix.
+// If so, p has moved to a new name, and it is not an error for another consortium to use the old
+// one.
 func Renamed(p *config.Party, log string) bool { return seriesOf(p.Log) != seriesOf(log) }

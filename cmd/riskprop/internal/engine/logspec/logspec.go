@@ -34,8 +34,9 @@ func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {
 	return log
 }
 
-// Quota returns the largest member quota on log, using the original quota of shrunk streams; 0
-// means unlimited. known reports whether any member has a parts stream.
+// Quota returns the largest member quota on log, or 0 for unlimited. For a stream that has been
+// shrunk, it uses the original quota. known is false if states includes no stream for a member's
+// parts.
 func Quota(log string, states []jet.StreamState) (quota int64, known bool) {
 	for _, s := range states {
 		if s.Name == jet.PartsStream(log, s.Member) {

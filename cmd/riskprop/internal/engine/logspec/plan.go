@@ -14,13 +14,15 @@ import (
 const (
 	// leadTime is how long before its period starts a log must exist.
 	leadTime = 3 * 24 * time.Hour
-	// backlog is the maximum number of unused past logs to provision after the latest used log.
+	// backlog limits how many logs are created for old months that have yet to run. It counts the
+	// unused logs after the latest used one, oldest first.
 	backlog = 3
-	// quietPeriod is how long a replaced log must go without writes before it becomes Finished. A
-	// bank that has not joined the new edition may still run a session there.
+	// quietPeriod is how long a log must go without writes to become Finished once a new edition
+	// has replaced it. A bank that has not joined that edition may still run a session on the old
+	// log.
 	quietPeriod = 24 * time.Hour
-	// lookBack is how many of a log's final months are checked for unfinished runs. Repeated months
-	// are checked regardless of age.
+	// lookBack is how many months, counting back from a log's last month, are checked for
+	// unfinished runs. Repeated months are checked regardless of age.
 	lookBack = 60
 )
 
@@ -30,21 +32,21 @@ type State string
 // The states of a log.
 const (
 	Due      State = "due"      // must exist, with its full quota
-	Finished State = "finished" // exists, but needs capacity only for late events and consents
+	Finished State = "finished" // exists, but needs space only for late events and consents to its deletion
 	Retired  State = "retired"  // deleted, or about to be
 	Skipped  State = "skipped"  // lost or never created, and no longer required
 	Unneeded State = "unneeded" // does not exist, and was replaced or is not required yet
 )
 
-// Log holds a log's desired configuration and state. NewQuota is inherited from the log in
-// Previous.
+// Log holds a log's desired configuration and state. In the embedded LogConfig, NewQuota is
+// inherited from the existing log in Previous, if there is one.
 type Log struct {
 	jet.LogConfig
 	State     State
 	Stored    *jet.Stored // nil if the log does not exist or the servers were not queried
-	Open      []string    // pending months that keep a past log from becoming Finished
+	Open      []string    // months that may still get a result; empty unless Past is set
 	Past      bool        // all of the log's months have ended
-	Ahead     bool        // the log is for a future period, or is waiting in a backlog
+	Ahead     bool        // provisioned ahead of use, for a future period or old months yet to run
 	Replaced  bool        // later editions reassigned all of the log's months
 	MaybeLost bool        // the log is Due but missing, although a later log exists or was used
 	Clash     error       // not nil if another consortium uses the name; Stored is then nil
@@ -60,8 +62,8 @@ func (l Log) Shrunk() bool {
 	})
 }
 
-// progress is the stage that a month's run has reached. Stages after "mentioned" require at least
-// two banks.
+// progress is the stage that a month's run has reached. One bank's activity makes a month
+// "mentioned"; "begun" and "done" each require at least two banks.
 type progress int
 
 const (
@@ -75,10 +77,13 @@ const (
 type facts struct {
 	stored  map[string]jet.Stored
 	retired map[string]bool
-	months  map[string]map[string]progress // progress of each past log's runnable months; nil if unreadable
+	// months holds, for each log whose period has ended, the progress of the months that can still
+	// run. A log's entry is nil if the log was not read successfully.
+	months map[string]map[string]progress
 }
 
-// used reports whether log is retired or a run has begun on it. It is false for replaced logs.
+// used reports whether log is retired or f.months shows that a run has begun on it. It is false for
+// a log that a later edition has replaced.
 func (f facts) used(log config.Log) bool {
 	used := f.retired[log.Name]
 	for _, p := range f.months[log.Name] {
@@ -148,8 +153,9 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 	return plan
 }
 
-// runnable returns the terms of log's months whose deadlines have not passed, or nil if log is
-// replaced or has not ended.
+// runnable returns the terms of the months on log whose deadlines have not passed. It considers the
+// last lookBack months and any repeated months. It returns nil if log has been replaced or its
+// period has not ended.
 func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []string) (list []config.Terms) {
 	if log.Replaced || !log.Over(now) {
 		return nil
@@ -174,9 +180,11 @@ func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []st
 	return list
 }
 
-// openMonths returns the runnable months of a past log that are not done. A first edition without
-// --from covers all past months. In that case, a month without a deadline is included only if it is
-// the log's last, is repeated, or has activity from a bank.
+// openMonths returns the months of a past log that can still run and are not done.
+//
+// A log may span more than lookBack months: a first edition without --from covers all past months.
+// On such a log, a month without a deadline is included only if it is the log's last month, is
+// repeated, or has activity from a bank.
 func openMonths(
 	v *config.Invitation, log config.Log, now time.Time, repeated []string, months map[string]progress,
 ) (open []string) {
@@ -192,7 +200,8 @@ func openMonths(
 	return open
 }
 
-// inherited returns the latest log that has a quota, and that quota.
+// inherited returns the latest existing log whose quota is known, and that quota, for new logs to
+// inherit. If there is no such log, the quota is FirstQuota.
 func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.Stored, quota int64) {
 	for _, log := range slices.Backward(logs) {
 		if quota, known := Quota(log.Name, stored[log.Name].Streams); known {
@@ -203,8 +212,8 @@ func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.St
 }
 
 // describe returns the configuration for log. Members get streams unless they left more than a year
-// before the log's end or the current month, whichever is earlier. All current and announced
-// parties get read access.
+// before the log's end or the current month, whichever is earlier. The auditor and all current and
+// future members get read access.
 func describe(v *config.Invitation, log config.Log, current string) jet.LogConfig {
 	described := jet.LogConfig{Name: log.Name, Members: log.Members}
 	since := dates.AddMonths(min(cmp.Or(log.Until, current), current), -12)
@@ -224,7 +233,7 @@ func describe(v *config.Invitation, log config.Log, current string) jet.LogConfi
 	return withWriters(described, described.Members)
 }
 
-// withWriters returns log with the members not in writers made read-only.
+// withWriters returns a copy of log in which members not listed in writers have read-only access.
 func withWriters(log jet.LogConfig, writers []string) jet.LogConfig {
 	readers := slices.Concat(log.Members, log.Auditors)
 	slices.Sort(readers)

@@ -12,8 +12,8 @@ import (
 	"riskprop/party/month"
 )
 
-// Planner determines the state of each log. It caches a log's progress until the log or the
-// invitation changes. It is not safe for concurrent use.
+// Planner determines the state of each log. It caches the progress of a log's months until the log
+// or the invitation changes. It is not safe for concurrent use.
 type Planner struct {
 	handle *jet.Log
 	cache  map[revision]map[string]progress
@@ -56,8 +56,9 @@ func retiredLogs(p *config.Party, now time.Time) (retired map[string]bool, err e
 	return retired, nil
 }
 
-// Plan returns the logs of the operator's configuration, oldest first. If there is a single fixed
-// log, its state is Due or Retired, and its Stored field is nil.
+// Plan returns the logs of the operator's configuration with their states, oldest first. If
+// [Several] is false for p, the result is a single log that is Due or Retired and has a nil Stored
+// field.
 func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) ([]Log, error) {
 	if !Several(p, now) {
 		log, err := r.single(ctx, p, c, now)
@@ -71,8 +72,8 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	for name := range clashes {
 		delete(stored, name)
 	}
-	// Check after listing the logs: retirement is recorded before deletion, so a concurrently
-	// deleted log is seen as retired.
+	// Look for retired logs only after listing the stored ones. Retirement is recorded before
+	// deletion, so a concurrently deleted log is seen as retired rather than lost.
 	retired, err := retiredLogs(p, now)
 	if err != nil {
 		return nil, err
@@ -104,8 +105,9 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	return plan, ctx.Err()
 }
 
-// single plans a configuration's only log. If the invitation names it among several logs, it gets
-// that log's member list and inherits the latest quota.
+// single returns the plan for p.Log when p uses no other log. If p.Log is one of several logs in
+// the invitation and has not been replaced, the plan takes that log's members from the invitation,
+// and its quota from the latest existing log.
 func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) (Log, error) {
 	log := Log{LogConfig: Describe(p, c), State: Due}
 	log.NewQuota = FirstQuota

@@ -9,8 +9,8 @@ import (
 )
 
 // Readable returns the logs that p may read and that cover the previous month, the current month or
-// a month that can still run. needed marks the logs for the previous, current and repeated months;
-// the others may never have been created.
+// a month that can still run. The needed map marks the logs for the previous, current and repeated
+// months. The other logs may never have been created.
 func Readable(p *config.Party, now time.Time) (logs []config.Log, needed map[string]bool) {
 	v, current := p.Invitation, dates.Month(now)
 	repeated := v.Repeated()

@@ -85,7 +85,8 @@ type monthState struct {
 // NewBoard returns a Board that reads log from the beginning.
 func NewBoard(log bus.Log) *Board {
 	return &Board{
-		log: log, latest: make(map[string]uint64), editions: make(map[string]int), entries: make(map[string]*monthState),
+		log: log, latest: make(map[string]uint64), editions: make(map[string]int),
+		entries: make(map[string]*monthState),
 	}
 }
 
@@ -157,8 +158,9 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 	return months, nil
 }
 
-// hasUnknownRepeat reports whether the month is being repeated under a later edition than that of
-// terms. More than Threshold banks must announce this, since up to Threshold may be malicious.
+// hasUnknownRepeat reports whether terms.Month is being repeated under an edition later than
+// terms.Edition. The number of banks announcing this must exceed the consortium's threshold, since
+// that many may be malicious.
 func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
 	t, claims := client.MonthTerms(terms), 0
 	for _, bank := range t.Members {
@@ -196,8 +198,9 @@ func (b *Board) scan(head bus.Record) error {
 	return nil
 }
 
-// updateMonth reads any new records for terms.Month and returns its state. It skips the replay if
-// the banks have already announced the result.
+// updateMonth reads any new records for terms.Month and returns the month's state. If an attempt
+// has begun and the banks have not yet announced a result, it replays the session to determine its
+// progress.
 func (b *Board) updateMonth(ctx context.Context, terms config.Terms, now time.Time) (Month, error) {
 	e := b.entries[terms.Month]
 	if e == nil {

@@ -16,7 +16,8 @@ import (
 	"riskprop/party/config"
 )
 
-// idlePollInterval is the minimum time between polls of an old log with no open month.
+// idlePollInterval is the minimum time between polls of an old log with no open month, unless the
+// invitation changes or the last poll failed.
 const idlePollInterval = time.Minute
 
 // maxReaders limits how many logs are read concurrently. Each needs a subscription, and a generated
@@ -25,9 +26,13 @@ const maxReaders = 8
 
 // Overview combines the months from all of a party's logs.
 type Overview struct {
-	Months  []Month  `json:"months"`
-	Missing []string `json:"missing_logs,omitempty"` // absent logs needed for last month, this month or an open repeat
-	Retired []string `json:"retired_logs,omitempty"` // like Missing, but the party has saved the logs' heads
+	Months []Month `json:"months"`
+	// Missing lists the logs that do not exist but are needed for the previous month, the current
+	// month or a repeated month that can still run.
+	Missing []string `json:"missing_logs,omitempty"`
+	// Retired lists the logs that would be in Missing, but are presumed deleted on purpose because
+	// the party has saved their heads.
+	Retired []string `json:"retired_logs,omitempty"`
 }
 
 // Boards tracks the open months on all of a party's logs. The caller must call Close.
@@ -47,8 +52,8 @@ type followedLog struct {
 	err      error
 }
 
-// NewBoards returns a Boards whose logs share handle's connection. name is the name of handle's
-// log.
+// NewBoards returns a Boards that reads all logs over the same connection as handle. name
+// identifies the log that handle refers to.
 func NewBoards(handle *jet.Log, name string) *Boards {
 	return &Boards{handle: handle, logs: map[string]*followedLog{name: newFollowed(handle)}}
 }

@@ -25,8 +25,9 @@ type replay struct {
 	id     string
 	cancel context.CancelFunc
 
-	// provisional is set if the replay should restart when more heads arrive: they may determine
-	// the roster and manifest, or show that a missing part was merely late.
+	// provisional is set if the replay should restart when more heads arrive. In round 0, new heads
+	// may determine the roster and manifest. After a failure, a restart may find that a missing
+	// part was merely late.
 	provisional bool
 
 	caughtUp, ended chan struct{}

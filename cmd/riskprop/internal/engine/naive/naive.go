@@ -22,12 +22,12 @@ var ErrPartials = errors.New("the partial decryptions are inconsistent")
 // Key is a public key. It is safe for concurrent use.
 type Key struct {
 	n, square    *big.Int
-	factorial    *big.Int // Δ = n!, for n parties
+	factorial    *big.Int // Δ, the factorial of the number of parties
 	factorialInv *big.Int // Δ^-1 mod N
 }
 
 // NewKey returns the key with modulus n. It returns an error if n has a prime factor no larger than
-// parties.
+// the number of parties.
 func NewKey(n *big.Int, parties int) (*Key, error) {
 	k := &Key{n: n, square: new(big.Int).Mul(n, n), factorial: new(big.Int).MulRange(1, int64(parties))}
 	k.factorialInv = new(big.Int).ModInverse(k.factorial, n)
@@ -50,7 +50,7 @@ func (k *Key) Rerandomize(random io.Reader, c *big.Int) *big.Int {
 	if err != nil {
 		panic("naive: " + err.Error())
 	}
-	r.Exp(r, k.n, k.square) // r is a unit, except with negligible probability
+	r.Exp(r, k.n, k.square) // r is coprime to N, except with negligible probability
 	return r.Mod(r.Mul(r, c), k.square)
 }
 

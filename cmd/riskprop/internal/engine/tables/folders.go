@@ -13,8 +13,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Files expands paths into table files using [export.List]. It omits empty part files and returns
-// an error if a file is included twice.
+// Files expands paths into table files using [export.List]. If a table is split across files, its
+// empty files are omitted. It is an error to include a file twice or to find no table.
 func Files(paths []string) ([]string, error) {
 	const none = "%s: no table found (marker files and empty parts are ignored): export it again"
 	l := listing{bySize: make(map[int64][]fs.FileInfo)}

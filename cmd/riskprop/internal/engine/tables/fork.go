@@ -2,7 +2,8 @@ package tables
 
 import "riskprop/party/ledger/tabular"
 
-// Fork is like [tabular.Fork], but appends the partition columns to each row.
+// Fork is a copy of a Table that parses individual lines, like [tabular.Fork]. It also appends the
+// partition columns (see [Open]) to each row.
 type Fork struct {
 	Table
 	text *tabular.Fork
@@ -15,7 +16,7 @@ func (t *Table) Fork() *Fork {
 	return f
 }
 
-// Parse is like [tabular.Fork.Parse].
+// Parse makes line the current row and reports whether it succeeded. See [tabular.Fork.Parse].
 func (f *Fork) Parse(line string) bool {
 	if !f.text.Parse(line) {
 		return false
@@ -24,5 +25,6 @@ func (f *Fork) Parse(line string) bool {
 	return true
 }
 
-// Neutral is like [tabular.Fork.Neutral].
+// Neutral reports whether parsing the current row revealed nothing new about the file's encoding or
+// number formats. See [tabular.Fork.Neutral].
 func (f *Fork) Neutral() bool { return f.text.Neutral() }

@@ -61,8 +61,8 @@ func (p *parquetFile) open() (err error) {
 		return err
 	}
 	p.file, err = parquet.OpenFile(p.data, p.data.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true),
-		parquet.FileCompressionCodecs(truncatingCodec{&parquet.Snappy}, truncatingCodec{&parquet.Gzip}, truncatingCodec{&parquet.Brotli},
-			truncatingCodec{&parquet.Zstd}, truncatingCodec{&parquet.Lz4Raw}))
+		parquet.FileCompressionCodecs(truncatingCodec{&parquet.Snappy}, truncatingCodec{&parquet.Gzip},
+			truncatingCodec{&parquet.Brotli}, truncatingCodec{&parquet.Zstd}, truncatingCodec{&parquet.Lz4Raw}))
 	if err != nil {
 		return damaged(err)
 	}
@@ -91,7 +91,7 @@ type unpaddedChunk struct {
 
 func (u unpaddedChunk) Pages() parquet.Pages { return u.PagesFrom(u) }
 
-// ReadAt ignores the offset, as the library reads the pages of a chunk once and in order.
+// ReadAt ignores the offset, because parquet-go reads the pages of a chunk once and in order.
 func (u unpaddedChunk) ReadAt(p []byte, _ int64) (int, error) { return u.pages.Read(p) }
 
 // addColumns adds group's columns, flattening structs into dotted names such as debtor.iban.
@@ -261,8 +261,9 @@ func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
 
 func day(sinceEpoch int64) time.Time { return time.Unix(sinceEpoch*24*60*60, 0).UTC() }
 
-// timeFormatter returns a function that formats times stored in unit. It can assume integer values
-// because parquet-go drops a logical type that does not match its column.
+// timeFormatter returns a function that formats times stored as integers in the given unit. The
+// values need no type check, because parquet-go drops a logical type that does not match the
+// column's physical type.
 func timeFormatter(unit format.TimeUnit, layout string) func(parquet.Value) string {
 	tick := int64(unit.Value.Duration())
 	perSecond := int64(time.Second) / tick

@@ -83,9 +83,10 @@ func (s sourceDraft) bind(header []string) *columns.Binding {
 	return &columns.Binding{Names: names, Fields: fields}
 }
 
-// patterns returns the most general file patterns that distinguish s from the other sources, or nil
-// if its header suffices. A source without counterparties always gets patterns, since many tables
-// have an account, a date and an amount.
+// patterns returns the most general file patterns that distinguish the files of s from the files of
+// the other sources, or nil if the table header is enough to tell them apart. A source without
+// counterparties always gets patterns, because its account, date and amount columns would match
+// many other tables.
 func (s sourceDraft) patterns(earlier, later []sourceDraft) (patterns []string) {
 	needed, own := s.oneSided, s.bind(s.header)
 	var foreign []string

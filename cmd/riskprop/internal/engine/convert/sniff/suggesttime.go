@@ -46,8 +46,8 @@ func (c *profile) hasSerialDates() bool {
 	return c.mostly(isSerial) || read == len(c.values)
 }
 
-// period drafts time.period for a sample with the date range days. Scores decay in every period, so
-// tables that may span several months get a single period.
+// period drafts the time.period setting, given the sample's date range. If the table may span
+// several months, it puts all rows in one period, because scores decay with each period.
 func (d *draft) period(days cell.Span) {
 	if d.partial || dates.Month(days.First.Date()) != dates.Month(days.Last.Date()) {
 		d.onePeriod("month")
@@ -56,13 +56,14 @@ func (d *draft) period(days cell.Span) {
 	}
 }
 
-// onePeriod drafts "period: all", with a comment suggesting alternative.
+// onePeriod drafts "period: all", with a YAML comment that suggests the given alternative value.
 func (d *draft) onePeriod(alternative string) {
 	d.add("  period: all", "or "+alternative+", but scores decay in every period; the same at all banks")
 }
 
-// layoutsOf returns the date layouts that parse the most values of c, and the date range under the
-// first layout. Layouts that repeat an earlier layout's range are omitted.
+// layoutsOf returns the date layouts that parse the most distinct values of c, and the range of the
+// dates when parsed with the first of them. If several layouts yield the same range, only the first
+// is returned.
 func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 	most := 1
 	var results []cell.Span
