@@ -17,19 +17,21 @@ import (
 const (
 	drawnAlerts   = 20
 	drawnContacts = 24 // maximum counterparties; reduced in a case with many alerts
-	drawnLargest  = 8  // number of top payers and payees that get priority
-	usualContacts = 12 // minor counterparties fill the graph only up to this count
+	drawnLargest  = 8  // number of largest counterparties that are drawn with priority
+	usualContacts = 12 // low-priority counterparties are added only up to this total
 )
 
-// Fractions of a case's turnover below which counterparties need not be drawn.
+// Counterparties need not be drawn if their payments are below these fractions of the case's
+// turnover.
 const (
-	minorRest    = 0.1 // for all remaining payers combined, and likewise payees
-	minorContact = 0.02
+	minorRest    = 0.1  // applies to the remaining payers together, and to the remaining payees
+	minorContact = 0.02 // applies to a single counterparty
 )
 
-// chooseBoxes selects the counterparties to draw in the case's graph. It picks round-robin from the
-// important groups, so that none crowds out another, then fills any free space by amount. The
-// largest counterparty in inHeadline is always included.
+// chooseBoxes selects the counterparties to draw in the case's graph. It picks in turn from the
+// largest, the reported, those that link alerts and those worth an inquiry, so that no group crowds
+// out another. It then fills any free space by amount. The largest counterparty in inHeadline is
+// always included.
 func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	byEndpoint := make(map[ledger.Endpoint]*Contact, len(all))
 	for i := range all {
@@ -82,8 +84,8 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	return list
 }
 
-// largestParties returns parties in descending order of amount, stopping once the rest total less
-// than negligible.
+// largestParties returns the endpoints of parties, largest amount first. It stops once the total of
+// the remaining parties is below the amount given by negligible.
 func largestParties(parties []cases.Party, negligible float64) (list []ledger.Endpoint) {
 	slices.SortStableFunc(parties, func(a, b cases.Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
 	rest := 0.0

@@ -16,12 +16,12 @@ import (
 // Case is a group of alerts to be investigated together; see [cases.Find].
 type Case struct {
 	Number    int     // position in this result, starting at 1
-	Reference string  // identifier such as KXQTM-RBDFH; stable while the alerts are unchanged
+	Reference string  // identifier such as KXQTM-RBDFH, derived from the alerts, month and data
 	Alerts    []Entry // sorted with open alerts first, then by rank
 	// Counterparties lists the main payers and payees, then any others that are alerts, reported or
 	// worth an inquiry.
 	Counterparties []Contact
-	Money          cases.Case     // payment flows; Money.Alerts does not index Alerts above
+	Money          cases.Case     // payment flows; the indices in Money.Alerts do not refer to Alerts above
 	Fact           string         // the reason for the first alert, such as "withdrew 9,000 in cash"
 	Reason         string         // why the alerts are grouped, and what raised the first alert's score
 	Ask            []Inquiry      // suggested inquiries, one per bank
@@ -38,10 +38,10 @@ type Case struct {
 type Contact struct {
 	ledger.Endpoint
 	Payer, Payee cases.Party
-	Own          *Entry // nil for an account at another bank, or without a score
-	Unconfirmed  bool   // whether its bank's data omits some of the payments
-	// Ask reports whether to ask the contact's bank about it: the case is open, and the contact is
-	// a main payer or payee or has an AskRank.
+	Own          *Entry // nil unless the contact is one of this bank's scored accounts
+	Unconfirmed  bool   // whether the contact's bank does not list some of the payments
+	// Ask reports whether to ask the contact's bank about it. It is set if the case is open and the
+	// contact either has an AskRank or is the case's leading payer or payee at another bank.
 	Ask bool
 	// AskRank is the contact's 1-based position in the bank-wide list of accounts to ask about. It
 	// is 0 unless the contact has substantial payments with this case.
@@ -51,12 +51,13 @@ type Contact struct {
 // Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
 func (c Contact) Common() bool { return c.inEachRole(c.Payer.Common, c.Payee.Common) }
 
-// routine reports whether the contact trades similar amounts with other customers.
+// routine reports whether the contact's amounts are unremarkable; see [cases.Party.Routine].
 func (c Contact) routine() bool { return c.inEachRole(c.Payer.Routine, c.Payee.Routine) }
 
 func (c Contact) reported() bool { return c.Own != nil && c.Own.Status == StatusReported }
 
-// inEachRole reports whether a property holds in each role that the contact has.
+// inEachRole reports whether a property holds in each role, payer or payee, that the contact has.
+// asPayer and asPayee give the property's value in each role.
 func (c Contact) inEachRole(asPayer, asPayee bool) bool {
 	return (asPayer || c.Payer.Alerts == 0) && (asPayee || c.Payee.Alerts == 0)
 }

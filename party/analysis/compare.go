@@ -19,11 +19,11 @@ import (
 type Comparison struct {
 	Parameters []Difference `json:"parameters"`
 	Data       []Difference `json:"data"`
-	// Recounted reports that the data differ but the input files may be identical, because
-	// different banks or rules select different payments.
+	// Recounted reports that the runs' data differ, and so do their banks or their rules for
+	// including payments. The input files may therefore still be identical.
 	Recounted bool `json:"recounted"`
 	Noisy     bool `json:"noisy,omitempty"`   // either run uses noise, which can itself change ranks
-	Limited   bool `json:"limited,omitempty"` // either run uses alert_share, so most of its ranks are local
+	Limited   bool `json:"limited,omitempty"` // either run uses alert_share, which releases only the top joint scores
 
 	Accounts int `json:"accounts"` // number of accounts scored in both runs
 	// Correlation is Spearman's rank correlation, from -1 to 1, or nil if all common accounts tie
@@ -78,7 +78,7 @@ func Compare(run1, run2 string) (*Comparison, error) {
 // alignIDs rewrites the second run's IBANs to match their spelling in the first. It rejects ids
 // mangled by a spreadsheet, which would be mistaken for different accounts.
 func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
-	var next [2]int // cursor for each run; ids are looked up in ascending order
+	var next [2]int // index into each run's scores; ids are looked up in ascending order
 	missing := func(run int, id string) bool {
 		for next[run] < len(scores[run]) && scores[run][next[run]].ID < id {
 			next[run]++
@@ -138,7 +138,7 @@ func (r Run) settings() map[string]string {
 // inclusionKey encodes the banks and rules that determine which payments are included.
 func (r Run) inclusionKey() string { return fmt.Sprint(r.Banks, ledger.Rules(r.Rules).WithHubLimit(0)) }
 
-// contents describes the data of a run.
+// contents returns the run's data counts and shortened data digest, keyed by display name.
 func (r Run) contents() map[string]string {
 	return map[string]string{
 		"accounts":       fmt.Sprint(r.Data.Accounts),
@@ -186,8 +186,8 @@ func moves(runs [2]Run, scores [2][]ledger.Score) []Move {
 			if m := byID[s.ID]; !s.Withheld {
 				m.ID = s.ID
 				m.Ranks[run], _ = ranking.of(s.Final)
-				// Rank risk-free accounts last, since their tied rank could otherwise be near the
-				// top.
+				// Accounts without risk all tie, and their shared rank may be near the top. Rank
+				// them last instead.
 				if quantize(s.Final) == quantize(runs[run].floor()) {
 					m.Ranks[run] = len(ranking)
 				}

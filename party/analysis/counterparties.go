@@ -22,7 +22,7 @@ type Counterparty struct {
 	Paid        float64 `json:"paid"`                  // amount paid to the counterparty
 	Weight      float64 `json:"weight"`                // √Received + √Paid, summed for an aggregate
 	Share       float64 `json:"share"`                 // fraction of the total weight, from 0 to 1
-	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank omits the payments in at least one direction
+	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank does not list the payments in one or both directions
 
 	// Contribution is how much the counterparty adds to the neighbourhood risk g through scores
 	// that never leave this bank. Any risk it relays from other banks is unknown. It is nil for an
@@ -30,8 +30,9 @@ type Counterparty struct {
 	Contribution *float64 `json:"contribution,omitempty"`
 }
 
-// Counterparties returns the payers and payees of account id, largest weight first. Entries after
-// the first limit are merged into one if there are several. It returns nil for the flow method.
+// Counterparties returns the payers and payees of account id, largest weight first. If there are
+// more than limit+1, the entries from index limit onwards are merged into one. It returns nil for
+// the flow method.
 func (r *Result) Counterparties(id string, limit int) []Counterparty {
 	self, known := r.ledger.Index(id)
 	if !known || !r.ledger.Rules.Neighbourhood {

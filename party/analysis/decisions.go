@@ -29,9 +29,9 @@ func newRecording(r *Result) recording {
 		JournalLayout: r.Labels.Layout, result: r}
 }
 
-// Choices maps each possible outcome of e to a line for the labels file, or returns nil if no
-// decision is needed. The lines are percent-encoded because the HTML page would replace unprintable
-// characters in an id.
+// Choices returns, for each possible outcome of alert e, the line to add to the labels file. It
+// returns nil if no decision is needed. The lines are percent-encoded because the HTML page would
+// replace unprintable characters in an id.
 func (rec recording) Choices(e Entry) map[string]string {
 	if !e.isPending() && rec.result.earlierReport(e) == "" {
 		return nil
@@ -45,8 +45,8 @@ func (rec recording) Choices(e Entry) map[string]string {
 }
 
 // date returns the date to record with an outcome: the day of the account's largest payment in
-// rec.Month, or else the month itself. Earlier payments are ignored because an outcome for an
-// earlier month would leave the alert open.
+// rec.Month, or else the month itself. An outcome dated in an earlier month would leave the alert
+// open. The result is "" if the labels file has no dates.
 func (rec recording) date(id string) string {
 	if !rec.HasDates() {
 		return ""

@@ -31,10 +31,13 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 	return list
 }
 
-// revealsReported reports whether the scores sent to other banks, multiplied by sign, identify
-// reported accounts. They do if reported accounts make up at least half of the accounts at or above
-// their median score. If none is labelled reported, they do if scores of exactly 1 make up at least
-// half of the scores of 0.5 or more.
+// revealsReported reports whether the scores sent to other banks single out reported accounts, by
+// being high if sign is 1, or low if sign is -1.
+//
+// It takes the median score of the reported accounts, and checks whether at least half of the
+// accounts at or beyond that score are reported. If no account is labelled reported, it checks
+// whether at least half of the scores of 0.5 or more are exactly 1. A cut-off that every account
+// reaches reveals nothing.
 func revealsReported(accounts []ledger.Account, labels map[string]string, sign float64) bool {
 	var marked []float64
 	for _, a := range accounts {

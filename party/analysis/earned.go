@@ -24,14 +24,14 @@ const (
 	stateLocal      = "no joint result"
 )
 
-// Earned compares the joint and local rankings by the outcomes of their alerts. It contains no
-// account ids. See docs/evaluation.md for the rules.
+// Earned shows what the joint ranking gained over the bank's local ranking, by comparing the
+// outcomes of their alerts. It contains no account ids. See docs/evaluation.md for the rules.
 type Earned struct {
 	Months []EarnedMonth `json:"months"` // oldest first, ending with the result's month
 	Total  Tallies       `json:"total"`  // totals over all months, counting each account once
 
-	// Previous is the previous run's folder, relative to this run's. It is empty if both are in the
-	// same results folder.
+	// Previous is the path from this run's folder to the previous run's folder. It is empty if
+	// there is no previous run, or if both are in the same results folder.
 	Previous string `json:"previous,omitempty"`
 }
 
@@ -65,7 +65,7 @@ type storedRun struct {
 	frozen
 	run     store.Run
 	state   string
-	written bool // results or frozen alerts already exist, so Freeze does nothing
+	written bool // whether CasesFile or an alert snapshot exists; if so, Freeze does nothing
 }
 
 // storedIn returns a store.Run that identifies r in the folder dir.
@@ -87,9 +87,10 @@ func readStoredRun(run store.Run) storedRun {
 
 func (s storedRun) month() string { return cmp.Or(string(s.run.Month()), s.Month) }
 
-// ReadHistory loads the frozen alerts from the result's folder dir, which need not exist, and from
-// the bank's earlier runs. It finds these in sibling folders and by following links back from the
-// run given to [Result.Follow]. A damaged run is not an error; [Result.Earned] flags it.
+// ReadHistory loads the alert snapshots (see [FrozenFile]) of this run and the bank's earlier runs.
+// dir is this run's folder, and need not exist. Earlier runs are found in sibling folders, and by
+// following [Earned.Previous] back from the run given to [Result.Follow]. A damaged run is not an
+// error; [Result.Earned] flags it.
 func (r *Result) ReadHistory(dir string) {
 	dir, _ = filepath.Abs(dir) // fails only if the working directory is unknown
 	r.own.run.Dir = dir
@@ -134,8 +135,8 @@ func linkedRun(dir string) string {
 	return filepath.Join(dir, e.Previous)
 }
 
-// Earned tallies the current outcomes of the frozen alerts in this run and the runs loaded by
-// [Result.ReadHistory].
+// Earned tallies the current outcomes of the alerts that [Result.Freeze] recorded for this run and
+// for the runs loaded by [Result.ReadHistory].
 func (r *Result) Earned() Earned {
 	var e Earned
 	if at := r.previous.folder(); at != "" && store.ScoresOf(at) != store.ScoresOf(r.own.run.Dir) {
@@ -183,7 +184,7 @@ func (r *Result) runsByMonth() (months [][]storedRun) {
 // verdict is the outcome attributed to an alert.
 type verdict struct {
 	outcome  int
-	distance float64 // months between the alert and the outcome's date
+	distance float64 // months between the alert and the outcome's date, minus 0.5 for a dated report
 	by       rankings
 }
 
@@ -196,8 +197,9 @@ const (
 
 type verdicts map[string]verdict // keyed by normalized account id
 
-// verdicts returns the verdicts for one month's runs. Superseded runs (runs[1:]) contribute their
-// decided alerts, which the repeat run no longer lists.
+// verdicts returns the verdicts for one month's alerts. runs[0] is the month's current run. The
+// superseded runs after it contribute only alerts that have an outcome, since a repeat run no
+// longer lists such alerts.
 func (r *Result) verdicts(runs ...storedRun) verdicts {
 	all := make(verdicts)
 	for i, s := range runs {
@@ -217,7 +219,8 @@ func (r *Result) verdicts(runs ...storedRun) verdicts {
 const caseMonths = 2
 
 // nearestOutcome returns the outcome dated closest to month, so that a later case does not change
-// an earlier verdict. Ties go to a dated report, or else to the last outcome.
+// an earlier verdict. Outcomes more than caseMonths later are ignored. Ties go to a dated report,
+// or else to the last outcome.
 func nearestOutcome(outcomes []ledger.Outcome, month string) verdict {
 	v := verdict{distance: math.Inf(1)}
 	for _, o := range outcomes {
@@ -243,8 +246,9 @@ func monthNumber(month string) int {
 	return 12*(t.Year()-1) + int(t.Month()-1)
 }
 
-// merge adds a later month's verdicts. An outcome is credited to the nearest month, or the earliest
-// on a tie, so a delayed investigation does not move an alert to another tally.
+// merge adds a later month's verdicts, keeping the highest outcome for each account. For equal
+// outcomes it keeps the month closest to the outcome's date, or the earlier month on a tie, so that
+// a delayed investigation does not move an alert to another tally.
 func (all verdicts) merge(month verdicts) {
 	for id, v := range month {
 		old, listed := all[id]
@@ -274,9 +278,11 @@ type earnedView struct {
 	Earned
 	Current *Tallies // this month's tallies; nil if not recorded
 	Longest int      // length of the chart's longest bar, in alerts
-	Chance  bool     // whether the difference in hit rates could be chance (binomial test at about 5 %)
+	// Chance reports whether the joint-only and local-only alerts are reported at rates that could
+	// differ by chance (binomial test at about 5 %).
+	Chance bool
 
-	Unlisted []string // this run's undecided local-only alerts that belong to no case
+	Unlisted []string // this run's undecided alerts that only the local ranking selected and no case includes
 }
 
 func (r *Result) earnedView() earnedView {

@@ -58,7 +58,8 @@ func (x explainer) explainScore(a Account) (text string) {
 	self, own := "retained from its initial score", "from other accounts of "
 	if a.neighbourhood {
 		text += fmt.Sprintf("\nIts initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
-			"give the priority %s. A higher priority means a higher score and rank.\n", a.Initial, a.G, formatPriority(a))
+			"give the priority %s. A higher priority means a higher score and rank.\n",
+			a.Initial, a.G, formatPriority(a))
 		if x.hubReason(a) != "" {
 			factor := x.network.hubs.Factor(int(a.number))
 			text += fmt.Sprintf("Without the hub limit, g would be %.4f. All parts of g include the factor %.4g.\n",
@@ -146,8 +147,9 @@ func (x explainer) explainIncome(a Account) string {
 	return t.String()
 }
 
-// Payers returns the sources of an account's income in each period, largest payer first. Payers
-// after the first limit are merged into one entry if there are several.
+// Payers returns the sources of an account's income in each period, largest payer first. If more
+// than limit+1 accounts paid it in a period, the ones from index limit onwards are merged into one
+// entry.
 func (r *Result) Payers(id string, limit int) [][]Payer {
 	byPeriod := make([][]Payer, r.Run.Periods)
 	account, known := r.ledger.Index(id)

@@ -17,7 +17,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// factKind is a sentence template for one of an account's [figures].
+// factKind is a sentence template for one statistic of an account's payments; see [figures].
 type factKind struct {
 	behaviour string
 	topic     string // at most one fact per topic is stated for an account
@@ -25,8 +25,9 @@ type factKind struct {
 	text      string // template with the placeholders FIGURE and INCOME
 }
 
-// factKinds lists the facts that an investigator can cite in a filing, most informative first. Only
-// high figures are stated: a model may react to few or small payments, but they prove nothing.
+// factKinds lists the facts that an investigator can cite in a filing, most informative first. A
+// fact is stated only for a high value. A model may also react to few or small payments, but these
+// prove nothing.
 var factKinds = []factKind{
 	{behaviour.Quick, "passage", "%", "passed on FIGURE of INCOME within two days"},
 	{behaviour.Passed, "passage", "%", "passed on FIGURE of INCOME within seven days"},
@@ -69,7 +70,8 @@ const (
 	rareShare    = 0.1  // a figure is unusual if at most this fraction of accounts reach it
 )
 
-// thresholds returns the minimum values for a fact to be stated and to be considered strong.
+// thresholds returns the lowest value at which a fact is stated, and the lowest at which it is
+// marked strong. typical is the median value at this bank.
 func (k factKind) thresholds(typical, income, turnover float64) (least, strong float64) {
 	switch k.unit {
 	case "%":
@@ -82,8 +84,9 @@ func (k factKind) thresholds(typical, income, turnover float64) (least, strong f
 	return max(2*typical, 3), max(3*typical, 5)
 }
 
-// behaviourFacts returns facts about a's high figures that are rare or raised the model's score.
-// They follow the order of [factKinds], except that the stronger of fan-in and fan-out comes first.
+// behaviourFacts returns facts about a's payment statistics that are high and either rare or a
+// cause of the model's score. They follow the order of [factKinds], except that the number of
+// payees precedes the number of payers if it is the more striking.
 func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 	figures := x.book().figures(account, make(figures))
 	causes, _ := x.causes() // Result.Warnings reports the error
@@ -135,7 +138,7 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 	return list
 }
 
-// cite returns the end of a fact's sentence, giving the counterparties and times of rows.
+// cite returns the end of a fact's sentence, which describes the payments in rows as evidence.
 func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) string {
 	switch {
 	case k.unit == "%":
@@ -177,7 +180,8 @@ func (x explainer) name(e ledger.Endpoint) string {
 	return human.Printable(e.ID) + " at " + human.Printable(e.Bank)
 }
 
-// format formats x with (long) and without (short) its unit noun.
+// format formats x in k's unit. For a count, long includes the noun ("3 payments") and short omits
+// it.
 func (k factKind) format(x float64) (long, short string) {
 	switch k.unit {
 	case "":
@@ -192,7 +196,7 @@ func (k factKind) format(x float64) (long, short string) {
 type cause struct{ behaviour, level string }
 
 // readCauses reads the causes of the initial scores from reasons.csv, keyed by account id,
-// strongest first. It skips rows whose score differs from the run's.
+// strongest first. It skips rows whose score is not the account's initial score in this run.
 func (r *Result) readCauses() (map[string][]cause, error) {
 	if r.Folder == "" {
 		return nil, nil

@@ -25,12 +25,13 @@ type frozen struct {
 	Joint   []string `json:"joint,omitempty"` // open alerts, in joint rank order
 	Local   []string `json:"local,omitempty"` // top undecided accounts by local rank, at most len(Joint)
 
-	// Known records the outcomes that existed before the run, for the accounts in Joint and Local
-	// and for others whose outcomes cannot be placed by date.
+	// Known records the outcomes that existed before the run, by account id. It covers the accounts
+	// in Joint and Local, and any other account with an outcome whose date cannot be compared with
+	// Month.
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 }
 
-// readFrozen returns run's frozen alerts. They are empty unless state is stateRecorded.
+// readFrozen reads run's [FrozenFile]. f is empty unless state is stateRecorded.
 func readFrozen(run store.Run) (f frozen, state string) {
 	text, err := disk.ReadText(run.Path(FrozenFile))
 	switch {
@@ -42,9 +43,9 @@ func readFrozen(run store.Run) (f frozen, state string) {
 	return f, stateRecorded
 }
 
-// Freeze records the open alerts of the joint and local rankings for [Result.Earned], and adds the
-// local ones to the cases. It does nothing if [Result.ReadHistory] found existing results. Call it
-// after setting Labels and Limits, and before [Result.Cases].
+// Freeze records the open alerts of the joint and local rankings for [Result.Earned]. The cases can
+// then include alerts that only the local ranking selected. It does nothing if [Result.ReadHistory]
+// found existing results. Call it after setting Labels and Limits, and before [Result.Cases].
 func (r *Result) Freeze() {
 	if r.own.written {
 		return
@@ -58,7 +59,9 @@ func (r *Result) Freeze() {
 			f.Known[id] = outcomes
 		}
 	}
-	// Do not reopen alerts decided since the month's first report, whether joint or local.
+	// An undated clearance listed in Known is treated as belonging to an earlier month, which
+	// reopens the alert. If this month already has a joint or local report, reuse its Known
+	// entries, so that alerts decided since then stay closed.
 	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.Labels.Outcomes {
@@ -74,8 +77,8 @@ func (r *Result) Freeze() {
 	r.own = storedRun{frozen: f, state: stateRecorded, written: true, run: r.own.run}
 }
 
-// openAlertIDs returns the joint ranking's open alerts and up to as many from the local ranking.
-// Both break ties by id, so ties cause no spurious differences.
+// openAlertIDs returns the joint ranking's open alerts, and at most the same number from the local
+// ranking. Both rankings break ties by id, so ties cause no spurious differences.
 func (r *Result) openAlertIDs() (joint, local []string) {
 	s := r.alerts()
 	for _, e := range s.Alerts {

@@ -19,8 +19,8 @@ func (m Member) nodeFields() []field {
 	return fields
 }
 
-// writeGraph writes cases.graphml. Each row of cases.csv becomes a node, so each case is a separate
-// connected component. Edges represent payments, with own funds as self-loops. See
+// writeGraph writes cases.graphml. Each row of cases.csv becomes its own node, so cases share no
+// nodes. Edges represent payments, with own funds as self-loops. See
 // https://graphml.graphdrawing.org for the format.
 func (r *Result) writeGraph(to io.Writer) error {
 	all := r.Cases()
@@ -48,7 +48,7 @@ func (r *Result) writeGraph(to io.Writer) error {
 	return err
 }
 
-// appendKeys declares the attributes of the nodes or of the edges.
+// appendKeys appends a GraphML key declaration for each field. domain is "node" or "edge".
 func appendKeys(text []byte, domain string, fields []field) []byte {
 	const key = "\n " + `<key id="%[1]s-%[2]s" for="%[1]s" attr.name="%[2]s" attr.type="%[3]s"></key>`
 	for _, f := range fields {

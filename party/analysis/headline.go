@@ -19,20 +19,21 @@ const (
 	fromOtherBanks
 )
 
-// sourceOf returns the largest contributor to the score used to rank a.
+// sourceOf returns the main source of the score by which the account is ranked.
 func (x explainer) sourceOf(a Account) riskSource {
-	if a.Initial >= a.effectiveScore() && x.gain(a) == 0 { // a stood out before propagation
+	if a.Initial >= a.effectiveScore() && x.gain(a) == 0 { // the score was at least as high before propagation
 		return fromInitial
 	}
 	added := a.effectiveScore() - a.Alone()
-	// With the neighbourhood method, the initial score multiplies every component and returns
-	// through every counterparty. A high one therefore dominates unless other banks doubled the
-	// score.
+	// With the neighbourhood method, the initial score is a factor in every part of the final
+	// score, and also flows back through every counterparty. A high initial score is therefore the
+	// main source, unless other banks more than doubled the account's score.
 	if a.neighbourhood && added <= a.Alone() && a.Initial > min(a.effectiveScore()/2, cmp.Or(a.G, 1)) {
 		return fromInitial
 	}
 	own, returning := a.OwnBank, a.aloneRest
-	// For a local score, OwnBank combines internal and returning risk, so split it.
+	// For a score computed from this bank's data alone, OwnBank also includes risk that returns
+	// through other banks. Separate that part.
 	if g := x.network.baselines; a.neighbourhood && a.Local && g.Alone[a.number] > 0 {
 		own *= g.Inside[a.number] / g.Alone[a.number]
 		returning = a.OwnBank - own
@@ -117,8 +118,8 @@ func shortScore(score float64) string {
 	return number(score, 2)
 }
 
-// headline builds a heading from the first fact. If that fact is not about behaviour, the next
-// notable fact is appended.
+// headline builds a heading from the first fact. Unless that fact is one of the [factKinds], it
+// appends the next fact that concerns reported customers or notable behaviour.
 func headline(facts []fact) string {
 	first := facts[0]
 	text := first.lead + first.claim

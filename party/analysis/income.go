@@ -22,7 +22,7 @@ type income struct {
 type payer struct {
 	number, edge int // endpoint number (see [ledger.Ledger.Numbers]) and index of one of its edges
 	amount       float64
-	unconfirmed  bool // whether the payer's bank omits the payments
+	unconfirmed  bool // whether the payer's bank does not list the payments
 }
 
 // income totals the given edges that pay into account. The result's payers slice reuses buffer.
@@ -75,8 +75,9 @@ func (n *network) largestFirst(a, b payer) int {
 	return n.Entry(a.edge).Source.Compare(n.Entry(b.edge).Source)
 }
 
-// foreignPayees counts account's confirmed payees at other banks that are not also confirmed
-// payers. Payees contribute scores only in the neighbourhood method, which has a single period.
+// foreignPayees counts account's payees at other banks that are not also its payers, ignoring
+// unconfirmed payments. Payees contribute scores only in the neighbourhood method, which has a
+// single period.
 func (n *network) foreignPayees(account int, payers []payer) (count int) {
 	for _, i := range n.edges.Of(uint32(account)) {
 		_, to := n.Numbers(int(i))
@@ -97,8 +98,7 @@ func (a Account) unconfirmedText() string {
 		a.Unconfirmed, prose.Percent(a.Unconfirmed/a.Income))
 }
 
-// payers returns the sources of account's income over edges, largest payer first, aggregating
-// payers beyond limit.
+// payers is like [Result.Payers], but for a single period, whose edge indices are given in edges.
 func (r *Result) payers(account int, edges []uint32, limit int) []Payer {
 	in := r.network.income(account, edges, nil)
 	slices.SortFunc(in.payers, r.network.largestFirst)
@@ -133,5 +133,5 @@ type Payer struct {
 	Bank        string  `json:"bank"`
 	Amount      float64 `json:"amount"`
 	Share       float64 `json:"share"`                 // fraction of total income, from 0 to 1
-	Unconfirmed bool    `json:"unconfirmed,omitempty"` // whether the payer's bank omits the payments
+	Unconfirmed bool    `json:"unconfirmed,omitempty"` // whether the payer's bank does not list the payments
 }

@@ -38,8 +38,8 @@ func (mark Local) Result(m schema.PropagateManifest, banks []string, l *ledger.L
 	return run.resultAlone(l)
 }
 
-// ReadLocal returns the marker of the local report in dir. It returns the zero value if the HTML
-// report is missing or run.json is missing or damaged.
+// ReadLocal returns the [Local] value stored in dir's run.json. It returns the zero value if the
+// local HTML report is missing or run.json is missing or damaged.
 func ReadLocal(dir string) Local {
 	run, err := readRun(dir)
 	_, missing := os.Stat(filepath.Join(dir, LocalPrefix+ReportFile))
@@ -49,8 +49,8 @@ func ReadLocal(dir string) Local {
 	return *run.Local
 }
 
-// Write replaces the marker of the local report in dir. It patches the existing HTML, so it needs
-// no input data.
+// Write stores mark in dir's run.json and updates the reason shown in the local report. It patches
+// the existing HTML, so it needs no input data.
 func (mark Local) Write(dir string) error {
 	run, err := readRun(dir)
 	if err != nil {

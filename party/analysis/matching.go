@@ -14,8 +14,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Match summarizes how this bank's edges match one peer's; see [ledger.PeerMatch]. It contains no
-// account ids or amounts, so it is safe to log. Shares range from 0 to 1.
+// Match summarizes how well this bank's edges match the edges of one peer; see [ledger.PeerMatch].
+// It contains no account ids or amounts, so it is safe to log. Shares range from 0 to 1.
 type Match struct {
 	Bank           string  `json:"bank"`
 	Edges          int     `json:"edges"`
@@ -29,8 +29,8 @@ type Match struct {
 	UnmatchedMoney float64 `json:"unmatched_money_share"`
 }
 
-// Matches summarizes m for each peer. Protocol 4 also treats edges whose amounts differ as
-// unmatched.
+// Matches summarizes m for each peer. If rules.Reconcile is false (protocol 4), edges whose amounts
+// differ are also treated as unmatched.
 func Matches(rules ledger.Rules, m ledger.Matching) []Match {
 	var list []Match
 	for _, p := range m.Peers {
@@ -85,8 +85,9 @@ func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	}}
 }
 
-// amountsWarning returns a warning if nearly all shared edges differ in amount, and "" otherwise.
-// Fees can explain differences in a few edges or in one direction.
+// amountsWarning returns a warning if nearly all shared edges, and at least five, differ in amount,
+// and "" otherwise. Fewer differences are tolerated because fees can affect a few edges, or all
+// edges in one direction.
 func (p Match) amountsWarning() string {
 	const fewest, share = 5, 0.9
 	shared := p.Agreed + p.AmountsDiffer
@@ -99,8 +100,8 @@ func (p Match) amountsWarning() string {
 		p.AmountsDiffer, shared, p.Bank)
 }
 
-// Warning returns a message if bank's edges match the peer's poorly or nearly all amounts differ,
-// and "" otherwise.
+// Warning returns a message, prefixed with bank, if [Match.Poor] is true or nearly all amounts
+// differ. Otherwise it returns "".
 func (p Match) Warning(bank string) string {
 	var faults []string
 	if p.Poor() {

@@ -35,8 +35,9 @@ func newNetwork(l *ledger.Ledger, run Run) *network {
 	return n
 }
 
-// receivers returns up to two accounts that receive a score along edge. An unused result is
-// len(n.Accounts), the zero endpoint's number.
+// receivers returns the endpoint numbers that receive a score along edge: the payer (a) with the
+// neighbourhood method, and the payee (b) with either method. The value len(n.Accounts) means no
+// receiver.
 func (n *network) receivers(edge int) (a, b uint32) {
 	none := uint32(len(n.Accounts))
 	from, to := n.Numbers(edge)

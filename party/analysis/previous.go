@@ -47,10 +47,10 @@ func (p *previous) of(id string) standing {
 // month returns the month of a run, or "" if it has none.
 func (r Run) month() string { return string(store.MonthOf(r.Session, r.Parameters["covers"])) }
 
-// FindPrevious searches dir for the bank's run in the latest month before r's, and returns its
-// folder, or "" if there is none. It chooses among a month's runs like [config.Party.Results], but
-// prefers r's method among runs that are not superseded. A run with a damaged run.json is dated by
-// its folder name. Local reports are ignored.
+// FindPrevious searches dir for the bank's run in the latest month before r's month, and returns
+// its folder, or "" if there is none. It chooses among a month's runs as [config.Party.Results]
+// does, but also favours runs that use the same method as r. A run with a damaged run.json is dated
+// by its folder name. Local reports are ignored.
 func (r *Result) FindPrevious(dir string) (folder string) {
 	month := store.Month(r.Run.month())
 	runs, _ := store.Runs(dir) // dir may not exist before the first run
@@ -70,8 +70,9 @@ func (r *Result) isOwn(run store.Run) bool {
 	return run.Bank == r.Run.Bank || (run.Err != nil && !run.Missing())
 }
 
-// compareRuns orders one month's runs by ascending preference. It favours r's method, since a
-// consortium may run several methods and their ranks are not comparable.
+// compareRuns orders one month's runs so that the preferred run sorts last. If [store.Run.Rank]
+// ties, it favours r's method, since a consortium may run several methods and their rankings are
+// not comparable.
 func (r *Result) compareRuns(a, b store.Run) int {
 	sameMethod := func(run store.Run) int {
 		if run.Method == r.Run.Method {

@@ -15,7 +15,7 @@ import (
 
 const (
 	maxFacts    = 3     // maximum behaviour facts per account
-	petty       = 0.005 // amounts below this fraction of turnover are not cited as reasons
+	petty       = 0.005 // amounts below this fraction of an account's turnover are negligible
 	significant = 0.05  // smallest fraction of a score or turnover worth mentioning
 )
 
@@ -118,8 +118,9 @@ func (x explainer) reasons(a Account, facts []fact) (list []string) {
 	return append(list, x.foreignReason(a, facts)...)
 }
 
-// facts returns at least one fact about a. The first explains its score, and is either behaviour
-// that raised the model's score or [explainer.mainFact]. Strong facts come next.
+// facts returns at least one fact about the account. The first explains its score, and is either
+// behaviour that raised the model's score or [explainer.mainFact]. Facts marked strong generally
+// come next.
 func (x explainer) facts(a Account) (list []fact) {
 	x.prepareFacts()
 	account := x.book().number(a.ID)
@@ -166,8 +167,8 @@ type source struct {
 }
 
 // strongestSource returns the edge within this bank that adds most to account's neighbourhood risk
-// g or, with the flow method, is estimated to add most to its score. It skips counterparties with
-// under a quarter of account's score, which would be unconvincing explanations.
+// g. With the flow method, it uses each edge's estimated contribution to the score. It skips
+// counterparties with under a quarter of account's score, which would be unconvincing explanations.
 func (x explainer) strongestSource(account uint32) (best source) {
 	n, accounts := x.network, x.book().accounts
 	for t := range n.ties(int(account)) {
@@ -187,7 +188,7 @@ func (x explainer) strongestSource(account uint32) (best source) {
 	return best
 }
 
-// origin returns the counterparty of a in an entry of the ledger.
+// origin returns account a's counterparty in the ledger entry with the given index.
 func (x explainer) origin(a Account, entry int) ledger.Endpoint {
 	e := x.ledger.Entry(entry)
 	if e.Source == x.endpoint(a.ID) {
@@ -196,7 +197,8 @@ func (x explainer) origin(a Account, entry int) ledger.Endpoint {
 	return e.Source
 }
 
-// dealings returns a fact summarizing a's payments with others. who is the phrase that names them.
+// dealings returns a fact summarizing a's payments with the accounts in others. The parameter who
+// names those accounts in the sentence.
 func (x explainer) dealings(a Account, others endpoints, who string) fact {
 	b, account := x.book(), x.book().number(a.ID)
 	rows := b.inOrder(without(b.rows.Of(account), func(i uint32) bool {
@@ -222,8 +224,8 @@ func (x explainer) dealings(a Account, others endpoints, who string) fact {
 		strong: max(received, paid) >= significant*a.Turnover()}
 }
 
-// neighbour returns the account at this bank that added most to a's score, or the zero value if its
-// contribution or payments are insignificant.
+// neighbour returns the customer of this bank who added most to a's score. It returns the zero
+// value if that customer's contribution or payments are insignificant.
 func (x explainer) neighbour(a Account, account uint32) ledger.Endpoint {
 	s := x.strongestSource(account)
 	if x.network.hubs.Damp(int(account), s.strength) <= significant*max(0, cmp.Or(a.G, a.effectiveScore())) ||
@@ -233,8 +235,8 @@ func (x explainer) neighbour(a Account, account uint32) ledger.Endpoint {
 	return x.origin(a, s.entry)
 }
 
-// reportedFact describes a's payments with reported customers, if the total is significant or one
-// of them is this bank's top contributor to a's score.
+// reportedFact describes a's payments with reported customers. It returns nil unless the total is
+// significant or one of those customers is the one that [explainer.neighbour] selects.
 func (x explainer) reportedFact(a Account, account uint32) []fact {
 	b, reported := x.book(), make(endpoints)
 	who := ""
