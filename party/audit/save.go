@@ -28,7 +28,6 @@ const headsSuffix = ".rpheads"
 // SaveHeads writes the heads and manifests of log to p.HeadsFile(name), with the results of
 // replaying its sessions. log may be opened under any role. If a member's last head has not reached
 // the stream that collects all members' heads, the error wraps [client.ErrLagging].
-// wraps [client.ErrLagging].
 //
 // An existing file that already contains all these records is left unchanged. If the file and the
 // log have diverged, as after a restore, the old file is kept beside the new one as
