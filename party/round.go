@@ -36,8 +36,8 @@ type Collector interface {
 type Releaser interface {
 	Round
 	// Release returns the round without the data that only Send needs. The machine calls it once
-	// this party's head is on the log. After that, Send is called only by [Machine.VerifyOwn] or to
-	// recompute a withheld [Message].
+	// this party's head is on the log. After that, Send is called only by [Machine.VerifyOwn],
+	// which is meant for round 0.
 	Release() Round
 }
 

@@ -24,8 +24,8 @@ const (
 	maxSoftware = 64        // maximum length of Head.Software in bytes
 )
 
-// PerPage is the maximum number of parts that a party lists in one page or head. A list of this
-// length fits in MaxHead bytes even with the longest recipient names.
+// PerPage is the number of parts that a party lists in every page. The head lists the rest, at most
+// as many. A list of this length fits in MaxHead bytes even with the longest recipient names.
 const PerPage = 750
 
 // Protocol is the protocol version of sessions with a version 1 manifest; see also [Protocol5].

@@ -68,7 +68,7 @@ type PropagateManifest struct {
 	OpenShare      uint32 `msgpack:"-"` // fraction of each bank's scores to decrypt; 0 means all
 
 	// Fields added in version 3, where the session generates its own key and Key and KeySession are
-	// zero.
+	// zero. AlertShare is in millionths; see [ShareUnit].
 	KeyBits    uint32 `msgpack:"-"` // length of the modulus N in bits
 	Threshold  uint32 `msgpack:"-"` // threshold t: any t+1 members can decrypt, but t cannot
 	AlertShare uint32 `msgpack:"-"` // fraction of each bank's accounts that can become alerts; 0 means no limit

@@ -21,9 +21,10 @@ func NewCircuit(terms [][]Vector) Circuit {
 	return Circuit{terms: terms, carries: slices.Repeat([]Vector{none}, len(terms[0])-1)}
 }
 
-// needsQuarters reports whether the round for the given bit computes three extra products, which
-// compare the sum with 1.25, 1.5 and 1.75 times 2^bit. Bits with four rungs need them. So does the
-// bit just below lowestBit, because each round reuses one of the previous round's products.
+// needsQuarters reports whether the round for the given bit computes three extra products, the
+// flags for the thresholds 1.25, 1.5 and 1.75 times 2^bit (see [Circuit.Flags]). Bits with four
+// rungs need them. So does the bit just below lowestBit, because each round reuses one of the
+// previous round's products.
 func needsQuarters(bit int) bool { return hasFourRungs(bit) || hasFourRungs(bit+1) }
 
 // Products returns the number of vector multiplications in the round for the given bit.

@@ -79,7 +79,8 @@ type Params struct {
 // Validate checks that the public key is well formed. In addition to the conditions of
 // [Derivation.Validate], N must have at most 4096 bits, there must be one verification key per
 // party, and HS, Y and the verification keys must be units. Unlike NewKey, Validate does not check
-// that the verification keys are consistent with each other and with Y.
+// that the verification keys are consistent with each other and with Y. Neither can check that N is
+// a product of two primes.
 func (p Params) Validate() error {
 	if err := p.derivation().Validate(); err != nil {
 		return err

@@ -159,7 +159,8 @@ func (k *Key) combine(digest [32]byte, data []byte) *modular.Vector {
 // hasConsistentVerificationKeys reports whether the verification keys agree with each other and
 // with k.Y. Each key is a partial decryption of Y^N, so any t+1 of them must yield the root Y, up
 // to sign, where t is the threshold. The check combines the first t keys with each remaining key in
-// turn. At least t+1 keys come from honest parties, so if it passes, the others are correct too.
+// turn. At least t+1 keys come from honest parties, so if it passes, the others are correct too, up
+// to sign.
 func (k *Key) hasConsistentVerificationKeys() bool {
 	keys, want := k.squares(k.residues.Vector(k.Verification)), k.squares(k.residues.Vector([]*big.Int{k.Y}))
 	correction := k.squares(k.base).Exp(k.correction)

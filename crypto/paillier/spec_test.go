@@ -211,6 +211,13 @@ func TestDecryptionMatchesTheFormula(t *testing.T) {
 	}
 }
 
+// party/PROTOCOL.md, section 3.5: the partial decryptions of everybody else follow from the root r
+// and the sums S_c of t parties. With M_j = ∏ (1 - j/c), the number I_j = S_j - Δ⁴·φ·β·M_j depends
+// on the S_c alone. It is an integer, because Δ divides out the denominators. As φ vanishes in the
+// exponent of r,
+//
+//	R^u_j = r^(S_j - P(j)) = r^(I_j - P(j)).
+//
 // Partial decryptions therefore reveal no more about the key than the roots do, however many are
 // published.
 func TestPartialDecryptionsFollowFromTheRoot(t *testing.T) {

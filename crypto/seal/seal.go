@@ -43,8 +43,8 @@ import (
 // vector and the GCM tag.
 const Overhead = sha256.Size + 16
 
-// ErrOpen is returned by [Pair.Open] if a sealed message was altered, or was sealed by a different
-// Pair or with a different context.
+// ErrOpen is returned by [Pair.Open] if a sealed message was altered, or was sealed with a
+// different shared secret or context.
 var ErrOpen = errors.New("seal: box does not open")
 
 // PrivateKey is an X25519 private key.

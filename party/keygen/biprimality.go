@@ -17,7 +17,8 @@ import (
 //
 // The type implements two rounds. "biprime" applies a single test, with base 4, to the moduli that
 // survived trial division. This rejects nearly all bad moduli. "confirm" retests the rest with
-// enough bases, derived from the transcript, for an error probability of at most 2^-κ.
+// enough bases, derived from the transcript, for an error probability of at most 2^-κ. That bound
+// assumes gcd(N, p+q-1) = 1, which the theta round checks.
 type biprimality struct {
 	*setup
 	stats     Stats

@@ -22,7 +22,9 @@ import (
 const (
 	factorBits = 40 // fractional bits of scale.factor
 	limitBits  = 20 // scale.factor and scale.base represent at most 2^limitBits, which bounds alert values
-	maskBits   = 84 // plaintext bits reserved for masks: 80 for statistical security, 4 for summing up to 15 masks
+	// A packed plaintext is this many bits shorter than N: 80 for statistical security, and 4
+	// because masks are below N/t, with t ≤ 15.
+	maskBits = 84
 )
 
 // opensOnlyAlerts reports whether m sets alert_share.

@@ -56,7 +56,8 @@ func (c *alertState) Verify(party.Message, []byte) error { return nil }
 // deal is the round that secret-shares, bit by bit, the t+1 terms that sum to each alert value,
 // where t is the key's threshold; see PROTOCOL.md, section 4.5. The bank that owns the account
 // shares term 0, the masked value. The j-th of the t members that masked the value shares term j,
-// the negation of its own mask for that value.
+// the negation of its own mask for that value. The sum is modulo 2^alertValueBits, and includes a
+// carry of at most t from the lower bits.
 type deal struct {
 	*alertState
 	transcript [32]byte // transcript hash before the mask round, used to rederive the masks

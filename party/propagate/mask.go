@@ -23,7 +23,8 @@ type mask struct{ *open }
 func (s *setup) helpedOwner(member, j int) int { return (member + s.n - j) % s.n }
 
 // maskOf derives this party's mask for owner's i-th packed ciphertext. The derivation includes the
-// transcript, so a mask is never reused for a different plaintext.
+// transcript, which commits to that ciphertext, so a mask is never reused for a different
+// plaintext.
 func (a *agreed) maskOf(s *party.Secrets, transcript [32]byte, owner, i int) *big.Int {
 	bound := new(big.Int).Quo(a.Key.N, big.NewInt(int64(a.Key.Threshold)))
 	return sample.Below(s.SessionStream(fmt.Sprintf("mask %x %d %d", transcript, owner, i)), bound)

@@ -51,8 +51,9 @@ func sampleNoise(r io.Reader, sigma *big.Int) *big.Int {
 }
 
 // offset returns the integer added to every final value so that noise cannot make the value
-// negative. Each step contributes at most 12σ of noise, so the offset is 12σ·steps, rounded up.
-// Since σ ≤ 1 and no key is large enough for 512 steps, a value plus the offset stays below 2^14.
+// negative. Each step takes a weighted mean of values with at most 12σ of new noise, so a final
+// value lies within 12σ·steps of its noise-free range. The offset is that bound, rounded up. Since
+// σ ≤ 1 and no key is large enough for 512 steps, a value plus the offset stays below 2^14.
 func (s *setup) offset() uint16 {
 	return uint16((noiseTerms*int64(s.Manifest.Noise)*int64(s.packing.Steps) + schema.ShareUnit - 1) / schema.ShareUnit)
 }

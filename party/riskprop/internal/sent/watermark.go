@@ -149,7 +149,7 @@ func (w *Watermark) Advance(m *party.Machine) error {
 	case m.Session().Proto == schema.Propagate && !schema.VersionFeatures(w.session.Version).OwnKey:
 	case !m.Majority() || m.Name() == "open" || m.Name() == "release":
 		now.round, now.transcript = m.Position()
-	case w.last.round >= 0: // majority rounds after "open" or "release" do not advance the watermark
+	case w.last.round >= 0: // later majority rounds need no protection: the first one fixed what is decrypted
 		return nil
 	}
 	if now.round < w.initial.round || (now.round == w.initial.round && now.transcript != w.initial.transcript) {
