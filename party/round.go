@@ -48,7 +48,7 @@ type Plan struct {
 	Final    bool // whether the session is finished and this round holds its result
 	Messages []Message
 	// Collect, if non-nil, creates a Collector for all messages not marked Whole. Collected
-	// messages bypass Round.Verify.
+	// messages bypass Round.Verify. An auditor ignores Collect.
 	Collect func() Collector
 
 	// Majority indicates that, from this round on, the session can continue without some members as

@@ -94,7 +94,8 @@ func APIPrefix(p *config.Party) string {
 }
 
 // Credentials returns the settings for logging in to a server and verifying its identity. The
-// login, proxy password and CA files are reread for each connection.
+// login, proxy password and CA files are reread for each connection. Changing the key in nkey_file
+// requires a new call to Credentials.
 func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) {
 	if p.Name != id.Name {
 		return jet.Credentials{}, errOtherIdentity(p, id)

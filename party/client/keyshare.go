@@ -151,8 +151,8 @@ func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string)
 	return own, nil
 }
 
-// manifestOf returns the manifest of a key generation that a member has signed. The error wraps
-// bus.ErrNone if the member has sent none.
+// manifestOf returns the manifest that member signed for key generation id. The error wraps
+// bus.ErrNone if the log has no such manifest or its head is untrusted.
 func (c *Client) manifestOf(ctx context.Context, log bus.Log, member, id string) (schema.KeygenManifest, error) {
 	signed, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Keygen, ID: id, Roster: c.roster()}, member)
 	if err != nil {

@@ -95,8 +95,9 @@ type Ceiling struct {
 	Scores   int    `json:"scores"` // maximum scores received per run
 }
 
-// Ceilings returns the ceilings for each range of months, in order. A range without ceilings is
-// included only if it sets alert_share or open_share. It is exported for riskprop's own commands.
+// Ceilings returns the per-member ceilings for each range of months, in order. A range without
+// ceilings is included only if it sets alert_share or open_share. It is exported for riskprop's own
+// commands.
 func (v *Invitation) Ceilings() []MonthlyCeilings {
 	all := []MonthlyCeilings{}
 	spans, banks := bySpan(v, terms.ceilings)

@@ -97,7 +97,8 @@ func (l *Ledger) effect(m Matching, i int, leftOut, inbound bool) Effect {
 	return Counted
 }
 
-// Feeds reports whether e is directed so that it can carry a score to one of this bank's accounts.
+// Feeds reports whether e can carry a score to one of this bank's accounts, judging only by its
+// endpoints.
 func (l *Ledger) Feeds(e Edge) bool {
 	if l.Rules.Neighbourhood {
 		return e.joinsAccounts()

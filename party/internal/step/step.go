@@ -31,7 +31,7 @@ type Snapshot struct {
 
 	Uploading bool // export files are still arriving; Inputs excludes them and no attempt begins
 
-	Fold *month.Fold // nil without a connection
+	Fold *month.Fold // the month's state as read from the log; nil if not connected
 	Call
 }
 

@@ -1,10 +1,10 @@
-// Package store owns the files that a party keeps on its disk. It alone knows their layout:
+// Package store manages the files that a party keeps on its disk. Their layout is:
 //
 //	data/MONTH/BANK/            a month's prepared data, with its record monthly.json
 //	data/MONTH/BANK.SESSION/    an earlier session's data, archived for audits
 //	scores/SESSION/             the results of a run, with its record run.json
 //	scores/local/MONTH/         the local report of a month without results
-//	state/BANK-*, state/BANK.*  watermarks, records of sent scores and of exports, and holds
+//	state/BANK-*, state/BANK.*  watermarks, records of sent scores and of exports, and legal holds
 //	state/.BANK-*.lock          locks
 //
 // Users may keep their own files, called foreign files, in these folders. Code that deletes or

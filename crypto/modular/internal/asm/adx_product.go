@@ -156,7 +156,8 @@ func sqrADX() {
 
 // diagonal emits the last stage of squaring for the given number of digits at SI. For each digit,
 // it doubles two result words at CX and adds the digit's square. AX holds the carry of the doubling
-// and BX the carry of the addition, each as 0 or -1.
+// and BX the carry of the addition, each as 0 or -1. The code advances SI and CX past the words it
+// processes.
 func (k *adxKernel) diagonal(digits int) {
 	w := adxWindow(0)[:2*digits]
 	ADDQ(RAX, RAX)

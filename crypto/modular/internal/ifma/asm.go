@@ -17,7 +17,7 @@ func multiplyAdd(t, x, y []uint64) {
 	}
 }
 
-// square sets the 2n columns of t, which must be zero, to x².
+// square computes x² into t, as 2n columns without carrying. The caller must zero t first.
 func square(t, x []uint64) {
 	if Available() {
 		sqrIFMA(t, x)

@@ -27,7 +27,7 @@ func toMoney(n tabular.Number, rate config.Rate) (money, error) {
 	for _, c := range []byte(fraction) {
 		digits = 10*digits + uint64(c-'0')
 	}
-	divisor := uint64(math.Pow10(len(fraction) + 4)) // rate has 8 decimals, of which the result keeps 4
+	divisor := uint64(math.Pow10(len(fraction) + 4)) // the product has len(fraction)+8 decimal places, and money has 4
 	high, low := bits.Mul64(digits, uint64(rate))
 	low, carry := bits.Add64(low, divisor/2, 0)
 	high += carry

@@ -41,7 +41,7 @@ func (b *booking) pair() uint64 {
 	return uint64(min(b.source, b.destination))<<32 | uint64(max(b.source, b.destination))
 }
 
-// rangeSize is the number of payments per parallel task.
+// rangeSize is the number of items, such as payments or accounts, per parallel task.
 const rangeSize = 1 << 12
 
 // closeGaps concatenates parts at the front of payments. The parts must be subslices of payments,

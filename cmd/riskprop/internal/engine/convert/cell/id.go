@@ -60,7 +60,8 @@ func NormalPaymentID(text string) string { return strings.TrimLeft(AsWhole(text)
 // a spreadsheet error such as #N/A.
 func IsLostID(text string) bool { return ledger.IsRounded(text) || IsFailedLookup(text) }
 
-// IsFailedLookup reports whether text is a spreadsheet error value such as #N/A.
+// IsFailedLookup reports whether text is one of the spreadsheet errors #N/A, #NV (German for #N/A),
+// #REF! or #VALUE!.
 func IsFailedLookup(text string) bool {
 	return text == "#N/A" || text == "#NV" || text == "#REF!" || text == "#VALUE!"
 }
