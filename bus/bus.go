@@ -25,7 +25,7 @@
 // acknowledge anything, and the log keeps no state for them. A reader that was interrupted
 // continues from the last sequence number that it handled.
 //
-// Package bus imports nothing else from this module. These packages build on it:
+// Package bus imports nothing else from this module. Its subpackages include:
 //
 //   - bus/mem: a log in memory, with hooks for injecting faults
 //   - bus/jet: a log on NATS JetStream
@@ -58,8 +58,8 @@ const (
 var (
 	// ErrTaken means that different data is already stored under the subject.
 	ErrTaken = errors.New("subject already holds other data")
-	// ErrNone means that the subject has no record, or has one that readers ignore because its size
-	// is invalid. Package jet also uses it for a missing log, stream or consumer.
+	// ErrNone means that the subject has no record. A record of invalid size is treated as missing.
+	// Package jet also uses ErrNone for a missing log, stream or consumer.
 	ErrNone = errors.New("no record under this subject")
 	// ErrRollback means that the log has lost or replaced a record that was already processed.
 	ErrRollback = errors.New("log was rolled back: restore it, or abort the session")
@@ -76,9 +76,9 @@ type Record struct {
 	Subject string
 	Data    []byte // 1 to MaxRecord bytes, owned by the code that receives the Record
 
-	// Time is when the log stored the record, by the log's own clock, or zero if unknown. Reports
-	// and administrative commands use it. A session's protocol must not, because the time is not
-	// authenticated and may run backwards.
+	// Time is when the log stored the record, by the log's own clock, or zero if unknown. A
+	// session's protocol must not depend on it, because it is not authenticated and may run
+	// backwards.
 	Time time.Time
 }
 

@@ -25,8 +25,8 @@ func Window(log Log) (reads, writes int) {
 
 // GetEach fetches the record for every key and passes the results to the callback, in order and on
 // the caller's goroutine. The log's [Window] determines how many records are prefetched. If the
-// callback fails, GetEach discards the prefetched records and returns the error. To stop early but
-// still receive the prefetched records, end the keys iterator instead.
+// callback fails, GetEach discards the prefetched records and returns the error. If the keys
+// iterator stops early, the prefetched records are still delivered.
 func GetEach[K interface{ Subject() string }](ctx context.Context, log Log, keys iter.Seq[K],
 	each func(key K, data []byte, err error) error,
 ) error {

@@ -19,7 +19,7 @@ type KeygenManifest struct {
 	Threshold uint32   // threshold t: any t+1 members can decrypt, but t cannot
 	Kappa     uint32   // statistical security in bits
 	Batch     uint32   // number of candidate moduli generated and tested together
-	TrialTo   uint32   // candidate moduli are trial-divided by primes up to this bound (B2)
+	TrialTo   uint32   // upper bound B2 on the primes used for trial division of candidate moduli
 	Deadline  uint64   // Unix time in seconds at which parties stop waiting for missing members; 0 for none
 }
 
@@ -39,19 +39,20 @@ type PropagateManifest struct {
 	// It also lets an account without income keep its score.
 	OwnFunds bool
 	LeaveOut []string // transaction kinds to exclude, in ascending order
-	Outside  bool     // include income from non-member banks, with a score of 0
-	// MinSources withholds the score of an account that has at least one, but fewer than this many,
-	// sources (payers at other member banks). See ledger.Sources.Withheld for the exact rule.
+	Outside  bool     // include payments from non-member banks, giving their payers a score of 0
+	// MinSources is the number of sources (payers at other member banks) that an account needs for
+	// its score to be released. Accounts that depend on no source are exempt. See
+	// ledger.Sources.Withheld for the exact rule.
 	MinSources      uint32
 	FailOnMismatch  bool // abort if two banks disagree on an edge, instead of just reporting it
-	FullRandomizer  bool // re-randomize ciphertexts with a full-size exponent (ρ^N), not a short one (h_s^α)
+	FullRandomizer  bool // re-randomize ciphertexts with a full-size exponent instead of a short one
 	LimitDisclosure bool // whether MaxSingleSource is enforced
 	// MaxSingleSource limits how many accounts per bank may have their score released despite
 	// having only one source. Such a score could reveal the source's score. The field is 0 unless
 	// LimitDisclosure is set.
 	MaxSingleSource uint32
 	Covers          string // label for the data the session covers, such as 2026-Q4; may be empty
-	MaxRuns         uint32 // maximum number of sessions with the same Covers that may send scores; 0 for no limit
+	MaxRuns         uint32 // limit on how many sessions may send scores for one Covers label; 0 for none
 	MaxAccounts     uint32 // maximum number of accounts a bank may announce; 0 means 2^24
 	MaxEdges        uint32 // maximum number of edges (summed payments between two accounts) per pair of banks
 	Grace           uint32 // seconds to wait for missing members when decrypting the scores
@@ -61,13 +62,13 @@ type PropagateManifest struct {
 	// encoding, and manifest5 encodes them separately. MaxUnmatched, Noise and OpenShare are in
 	// millionths.
 	LimitUnmatched bool   `msgpack:"-"` // whether MaxUnmatched is enforced
-	MaxUnmatched   uint32 `msgpack:"-"` // maximum fraction of edges or money that two banks may fail to match
+	MaxUnmatched   uint32 `msgpack:"-"` // limit on the unmatched fraction of two banks' edges, by count or amount
 	Neighbourhood  bool   `msgpack:"-"` // use the neighbourhood method, which has one period and no Delta
-	MinAmount      uint64 `msgpack:"-"` // omit edges below this amount, given in 1/10000 of the currency unit
+	MinAmount      uint64 `msgpack:"-"` // minimum amount of an included edge, in 1/10000 of the currency unit
 	Noise          uint32 `msgpack:"-"` // standard deviation of the noise added to outgoing scores
 	OpenShare      uint32 `msgpack:"-"` // fraction of each bank's scores to decrypt; 0 means all
 
-	// Fields added in version 3, where the session generates its own key and Key and KeySession are
+	// Fields added in version 3. Such a session generates its own key, so Key and KeySession are
 	// zero. AlertShare is in millionths; see [ShareUnit].
 	KeyBits    uint32 `msgpack:"-"` // length of the modulus N in bits
 	Threshold  uint32 `msgpack:"-"` // threshold t: any t+1 members can decrypt, but t cannot
@@ -85,7 +86,7 @@ type Announcement struct {
 // also [ManifestVersion2].
 const ManifestVersion = 1
 
-// ShareUnit represents 100 % in manifest fields that hold a fraction.
+// ShareUnit represents 100 % in the manifest fields that are given in millionths.
 const ShareUnit = 1_000_000
 
 // MaxAccounts is the maximum number of accounts per bank.
@@ -154,7 +155,7 @@ func (m PropagateManifest) Fields() []Field {
 	if !m.extended() {
 		return fields
 	}
-	if m.OwnKey() { // replace key and key_session in place, since Compare matches fields by position
+	if m.OwnKey() { // overwrite key and key_session, so that later fields keep their positions for Compare
 		fields[3], fields[4] = Field{"key_bits", decimal(m.KeyBits)}, Field{"threshold", decimal(m.Threshold)}
 	}
 	fields = append(fields, Field{"max_unmatched", limitText(m.LimitUnmatched, shareText(m.MaxUnmatched))})
@@ -174,7 +175,7 @@ func limitText(applies bool, limit string) string {
 	switch {
 	case applies:
 		return limit
-	case limit != "0": // an unenforced limit must be 0, but a peer's manifest may be invalid
+	case limit != "0": // invalid, but possible in a peer's manifest, so show the value
 		return "none (" + limit + ")"
 	}
 	return "none"
@@ -190,7 +191,7 @@ func fraction(d uint64, bits uint32) string {
 	for digits, power := 0, big.NewInt(1); ; digits, power = digits+1, power.Mul(power, big.NewInt(10)) {
 		value := roundedQuotient(new(big.Int).Mul(number, power), unit)
 		if roundedQuotient(new(big.Int).Mul(value, unit), power).Cmp(number) != 0 {
-			continue // too few digits; there are always enough once 10^digits > 2^bits
+			continue // try another digit; the loop ends at the latest when 10^digits > 2^bits
 		}
 		text := value.String()
 		text = strings.Repeat("0", max(0, digits+1-len(text))) + text
@@ -336,11 +337,12 @@ func (d *Disagreement) Error() string {
 
 func (d *Disagreement) Unwrap() error { return ErrDisagree }
 
-// Compare returns a [Disagreement] with the fields in which the manifest of another member differs
-// from our own, or nil if there are none.
+// Compare compares this party's manifest fields with another member's. It returns a [Disagreement]
+// that lists the differences, or nil if there are none.
 func Compare(own []Field, theirs []Field, member string) error {
 	var texts []string
-	for i := range min(len(own), len(theirs)) { // if the lengths differ, the loop reports the differing versions
+	// Extra fields can be ignored: if the lengths differ, so do the version fields.
+	for i := range min(len(own), len(theirs)) {
 		if own[i] != theirs[i] {
 			value := fmt.Sprintf("%.80s", Printable(theirs[i].Value))
 			isFreeText := slices.Contains([]string{"session", "key_session", "covers"}, own[i].Name)

@@ -7,7 +7,7 @@ import (
 )
 
 // MonthEvent is a bank's announcement of its status in a monthly run. Like a [Note], it is stored
-// as a head in round 0 of a placeholder key generation session.
+// as a round 0 head of a key generation session that is never run.
 type MonthEvent struct {
 	Month   string // month as YYYY-MM, such as 2026-11
 	State   MonthState
@@ -15,7 +15,7 @@ type MonthEvent struct {
 	Edition uint32   // edition (revision number) of the bank's invitation, starting at 1
 	Terms   [32]byte // digest of the month's terms in the bank's invitation
 	Time    int64    // Unix time, by the bank's clock
-	Absent  Members  // members the bank proposes to start without; MonthStarting only
+	Absent  Members  // members that the bank proposes to exclude; empty unless State is MonthStarting
 }
 
 // MonthState is a bank's state in a [MonthEvent].
@@ -25,13 +25,13 @@ type MonthState string
 const (
 	MonthChecked  MonthState = "checked"  // a dry run passed; this does not mean that the bank is ready
 	MonthReady    MonthState = "ready"    // the bank has prepared its data and is waiting to start
-	MonthStarting MonthState = "starting" // the bank has seen that all others, except those in Absent, are ready
+	MonthStarting MonthState = "starting" // the bank has seen that every member not in Absent is ready
 	MonthPaused   MonthState = "paused"   // the bank is waiting before another attempt
 	MonthExport   MonthState = "export"   // the bank is waiting for its systems to deliver the month's data
 	MonthAlarm    MonthState = "alarm"    // the bank's data changed so much that a person must review it
-	MonthFailed   MonthState = "failed"   // the bank's invocation ended with an error
-	MonthStopped  MonthState = "stopped"  // the bank's invocation ended; a new one would resume the month
-	MonthSent     MonthState = "sent"     // the bank is sending scores in this attempt, which rules out other attempts
+	MonthFailed   MonthState = "failed"   // the bank's command ended with an error
+	MonthStopped  MonthState = "stopped"  // the bank's command stopped; running it again resumes the month
+	MonthSent     MonthState = "sent"     // the bank is sending scores in this attempt and cannot join another
 	MonthDone     MonthState = "done"     // the bank has its results
 	MonthSpent    MonthState = "spent"    // the bank has no results, and the terms allow it no further attempt
 	MonthAbsent   MonthState = "absent"   // the other banks sent their scores without this one

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Note is a statement a member makes outside any session. It is stored as a head of kind Noted in
-// round 0 of a placeholder key generation that nobody joins. Releases before protocol 6 instead
-// store [Note.Text] as the reason of an abort in that slot.
+// Note is a statement that a member makes outside any session. It is stored as a head of kind
+// Noted, in round 0 of a key generation session that is never run. Releases before protocol 6 write
+// an abort there instead, with [Note.Text] as its reason.
 type Note struct {
 	Topic  string
 	Name   string

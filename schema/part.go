@@ -12,8 +12,8 @@ type PartBody struct {
 	First uint32 // index within the message of the first element in Data
 	Width uint32 // size of an element in bytes
 	Data  []byte
-	// Mark is an authentication tag that lets a restarted party verify that it wrote an encrypted
-	// part. Successful decryption does not prove this, because the recipient has the same
+	// Mark is an authentication tag by which a restarted party recognizes an encrypted part as its
+	// own. Successful decryption does not prove authorship, because the recipient has the same
 	// encryption key. Mark is zero in a broadcast and meaningless to other members.
 	Mark [16]byte
 }

@@ -138,9 +138,9 @@ func (r *Roster) Index(name string) (int, bool) {
 // Digest returns a digest of all names and keys.
 func (r *Roster) Digest() [32]byte { return r.digest }
 
-// WithFormer returns a copy of r that makes [Open] also accept heads listing parts addressed to
-// non-members. Use it to inspect records signed under an earlier roster, never to run or replay a
-// session.
+// WithFormer returns a copy of r that allows for former members. With the copy, [Open] accepts a
+// head even if its parts are addressed to non-members. Use it to inspect records signed under an
+// earlier roster, never to run or replay a session.
 func (r Roster) WithFormer() *Roster {
 	r.allowFormer = true
 	return &r

@@ -38,17 +38,19 @@ func untrusted(format string, args ...any) error {
 type Part int
 
 // HeadPart is the Part value that identifies a head. A member normally writes its parts before its
-// head. The exception is withheld parts, which the head commits to and which are published later
-// (see party.Message).
+// head. Withheld parts are published afterwards, once the head has committed to them (see
+// party.Message).
 const HeadPart Part = -1
 
 // Slot is the address of one record.
 type Slot struct {
 	Session, Proto string
 	Round          int
-	Page           int // 1-based number of a page (overflow of a head's list of parts); 0 if not a page
-	To, From       string
-	Part           Part
+	// Page is the page number, starting at 1, or 0 if the record is not a page. Pages hold a list
+	// of parts that is too long for a head.
+	Page     int
+	To, From string
+	Part     Part
 }
 
 // Subject returns the subject of the slot.
@@ -66,15 +68,14 @@ func (s Slot) Subject() string {
 // Prefix returns the prefix shared by all subjects of the given session and protocol.
 func Prefix(session, proto string) string { return "risk." + session + "." + proto + "." }
 
-// HeadFilter returns a filter that matches the subjects of a session's heads and their pages, and
-// no others.
+// HeadFilter returns a filter that matches a session's heads and their pages, but not its parts.
 func HeadFilter(session, proto string) string { return Prefix(session, proto) + "*." + All + ".*.head" }
 
 // FirstHeads is a filter that matches the round 0 heads of all sessions, but not their pages.
 const FirstHeads = "risk.*.*.0." + All + ".*.head"
 
-// ParseSubject is the exact inverse of [Slot.Subject]. It refuses every subject that Subject would
-// not return. The errors wrap [ErrUntrusted].
+// ParseSubject is the inverse of [Slot.Subject]. It accepts only the subjects that Subject returns
+// for valid slots. Its errors wrap [ErrUntrusted].
 func ParseSubject(subject string) (Slot, error) {
 	if len(subject) > 256 {
 		return Slot{}, untrusted("subject of %d characters", len(subject))

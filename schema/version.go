@@ -4,9 +4,9 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 )
 
-// The manifest version, which equals the session file's version, determines a session's protocol:
-// [ManifestVersion] selects [Protocol], ManifestVersion2 selects Protocol5, and ManifestVersion3
-// selects Protocol6.
+// Manifest versions and the protocols that they select. Version 1 ([ManifestVersion]) selects
+// [Protocol], version 2 selects Protocol5, and version 3 selects Protocol6. A manifest has the same
+// version as its session file.
 const (
 	ManifestVersion2 = 2
 	Protocol5        = 5
@@ -18,10 +18,10 @@ const (
 // feature instead of comparing version numbers.
 type Features struct {
 	Protocol     uint8
-	Keygen       bool // the version is also valid for key generation manifests
+	Keygen       bool // a KeygenManifest may have this version
 	Extended     bool // manifests include the version 2 fields and allow up to MaxEdges2 edges
-	Reconciles   bool // banks match edges even if amounts differ, then approve the result in an extra round
-	PlainInitial bool // a party's message to itself holds its initial scores as integers, not ciphertexts
+	Reconciles   bool // edges match even if two banks' amounts differ; an extra round approves the matching
+	PlainInitial bool // a party sends itself the initial scores as integers, not ciphertexts
 	OwnKey       bool // a propagation generates its own key; manifests include the version 3 fields
 	Hybrid       bool // the keys that encrypt parts are derived from both X25519 and ML-KEM secrets
 	TypedHeads   bool // aborts carry a code and notes carry structured fields, instead of free text
@@ -51,7 +51,7 @@ func ProtocolFeatures(protocol uint8) Features {
 // Speaks reports whether this program implements the given protocol version.
 func Speaks(protocol int) bool { return Protocol <= protocol && protocol <= Protocol6 }
 
-// Protocol returns the protocol of the session, or 0 if the version is unknown.
+// Protocol returns the protocol of the session, or 0 if the version is invalid for key generation.
 func (m KeygenManifest) Protocol() uint8 {
 	if f := VersionFeatures(m.Version); f.Keygen {
 		return f.Protocol
@@ -83,7 +83,7 @@ type manifest5 struct {
 
 // manifest6 is the wire format of a version 3 manifest (protocol 6).
 type manifest6 struct {
-	Base       manifest5 // Key and KeySession are left empty
+	Base       manifest5 // version 2 fields, with Key and KeySession left empty
 	KeyBits    uint32
 	Threshold  uint32
 	AlertShare uint32

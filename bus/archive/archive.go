@@ -49,7 +49,7 @@ import (
 const (
 	maxDocuments = 64
 	maxDocument  = 1 << 20
-	maxHeaders   = 4 << 10 // tar headers of one entry; 2 KiB is enough for the longest subject
+	maxHeaders   = 4 << 10 // size of one entry's tar headers; the longest subject needs at most 2 KiB
 	maxMember    = maxHeaders + bus.MaxRecord
 )
 

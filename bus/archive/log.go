@@ -28,9 +28,9 @@ var _ bus.Log = (*Log)(nil)
 // buffer is reused, so the callback must copy any data that it retains. If the callback fails, Open
 // returns its error unchanged.
 //
-// If the file is readable but invalid, the error wraps ErrDamaged. It identifies the first corrupt
-// entry by its position in the output of tar tzf or, for a truncated file, gives the last complete
-// head.
+// If the file is readable but invalid, the error wraps ErrDamaged. The message gives the position
+// of the first corrupt entry, as listed by tar tzf. For a truncated file, it gives the last
+// complete head instead.
 func Open(path string, each func(bus.Record) error) (*Log, error) {
 	log, err := Salvage(path, each)
 	if log != nil && err != nil {
@@ -85,8 +85,8 @@ func (l *Log) Document(name string) []byte {
 	return nil
 }
 
-// Append implements bus.Log. The archive is read-only, so Append succeeds only if it already
-// contains an identical record.
+// Append implements bus.Log. It writes nothing, and succeeds only if the archive already contains
+// an identical record.
 func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	if err := bus.CheckRecord(subject, data); err != nil {
 		return err

@@ -10,8 +10,7 @@ import (
 )
 
 // compressLimit is the size at or above which an entry is stored uncompressed. Encrypted records do
-// not compress, but small entries are worth compressing for their tar headers, which can be larger
-// than the record.
+// not compress, but tar headers do, and they can make up most of a small entry.
 const compressLimit = 16 << 10
 
 // packer encodes gzip members (self-contained gzip streams), reusing its buffers between calls.

@@ -54,7 +54,9 @@ func claim(file *os.File) (bool, error) {
 		return false, err
 	}
 	links, err := disk.Names(file)
-	if links > 1 { // Finish was interrupted between linking the final name and removing the .part name
+	// Finish renames the file by adding a hard link and removing the .part name. A second link
+	// means that it was interrupted between these steps.
+	if links > 1 {
 		return false, os.Remove(file.Name())
 	}
 	return err == nil, err

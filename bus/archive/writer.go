@@ -22,8 +22,8 @@ type Writer struct {
 }
 
 // Create returns a Writer for a new archive at path. If path already exists, the error wraps
-// fs.ErrExist. If an earlier export to path with the same documents was interrupted, the Writer
-// resumes after its last complete record. Otherwise it starts from scratch.
+// fs.ErrExist. If an interrupted export left an unfinished file with the same documents, the Writer
+// resumes after that file's last complete record. Otherwise it starts from scratch.
 func Create(path string, documents []Document) (*Writer, error) {
 	if err := checkDocuments(documents); err != nil {
 		return nil, fmt.Errorf("cannot write %s: %w", path, err)

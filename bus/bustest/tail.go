@@ -76,7 +76,7 @@ func tailAfterEnd(t fixture) {
 	log := t.open()
 	appendSlots(t, log, "a", 1, 3)
 	last := followAll(t, log).collect(3)[2].Seq
-	after := last + 100 // well past the end: duplicates that Tail skips may also take up sequence numbers
+	after := last + 100 // add a margin, since a log may hold duplicate heads that Tail skips
 	called := errors.New("called")
 	err := t.open().Tail(timeoutContext(t), after, bus.Heads,
 		func(bus.Record) error { return called }, func() error { return called })
