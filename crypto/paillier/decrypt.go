@@ -8,8 +8,8 @@ import (
 	"riskprop/crypto/modular"
 )
 
-// ErrPartials is returned when partial decryptions do not match a ciphertext, because one of them
-// was computed with the wrong key share or for a different ciphertext.
+// ErrPartials is returned when partial decryptions do not match a ciphertext, for example because
+// one of them was computed with the wrong key share or for a different ciphertext.
 var ErrPartials = errors.New("the partial decryptions do not fit the ciphertext")
 
 // Residues returns c mod N for every ciphertext c. Since c = (1+N)^m·r^N mod N², that is r^N mod N,
@@ -21,7 +21,7 @@ func (k *Key) Residues(v *modular.Vector) *modular.Vector { return k.residues.Ve
 func (k *Key) ResidueRing() *modular.Ring { return k.residues }
 
 // ShareBits returns a public bound on the bit length of |u_i|, the absolute value of a party's key
-// share. It depends only on the size of N and the parameters of the sharing.
+// share. The bound is computed from N and the parameters of the sharing.
 func (k *Key) ShareBits() int { return k.shareBits }
 
 // PartialDecrypt returns R^share mod N for every residue R of v, one party's contribution to the

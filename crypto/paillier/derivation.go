@@ -14,19 +14,19 @@ var (
 	// ErrInconsistent is returned by Theta and CheckRescaled if the published shares do not lie on
 	// a valid sharing polynomial, which means that some party computed or published a wrong share.
 	ErrInconsistent = errors.New("the shares modulo N do not lie on one polynomial of the threshold's degree")
-	// ErrDiscard is returned by Theta if its result θ would have a common factor with N. Except
-	// with negligible probability, N then fails the last condition of the Boneh-Franklin
-	// biprimality test [BF97], gcd(N, p+q-1) = 1. The caller must search for another modulus.
+	// ErrDiscard is returned by Theta if its result θ would have a common factor with N. With
+	// overwhelming probability, this means that N violates gcd(N, p+q-1) = 1, the last condition of
+	// the Boneh-Franklin biprimality test [BF97]. The caller must search for another modulus.
 	ErrDiscard = errors.New("theta shares a factor with N: discard this modulus")
 )
 
 // Derivation implements the integer arithmetic with which a party derives its key share once the
 // modulus is known [TNO19]. The caller exchanges the messages between parties. The steps are:
 //
-//	Phi       returns the party's piece φ_i of φ(N), where Σφ_i = φ(N)
-//	Share     shares φ_i, and a random β_i in [0, N), with every party, with degree t over the
-//	          integers
-//	Reshare   multiplies the sums of the received shares, f_φ(j)·f_β(j), and shares L_j times the
+//	Phi       returns the party's additive share φ_i of φ(N), where Σφ_i = φ(N)
+//	Share     splits φ_i and a random β_i in [0, N) among the parties, using integer
+//	          polynomials of degree t
+//	Reshare   multiplies party j's summed shares of φ and of β, and shares L_j times the
 //	          product [GRR98]; the product is never opened, not even modulo N
 //	Theta     computes θ = Δ⁴·φ·β mod N from S_i mod N of all parties, where S_i is the sum of the
 //	          shares that party i received from Reshare
@@ -167,7 +167,7 @@ func (d Derivation) CheckRescaled(published []*big.Int) error {
 //
 //	u_j = (S_j - P(j))/N.
 //
-// P is the polynomial of degree t that has integer values at all integers, P(0) = Δ^-1 mod N, and
+// P is a polynomial of degree t that has integer values at all integers, with P(0) = Δ^-1 mod N and
 // P(i) ≡ S_i (mod N) for all parties i. It is computed from published, the values S_i mod N of all
 // parties, which must have passed CheckRescaled. The u_j also lie on a polynomial of degree t, and
 //

@@ -59,9 +59,9 @@ func (k *adxKernel) clearColumns() {
 	JNZ(k.ref("clear"))
 }
 
-// triangle adds the cross products x[i]·x[j], i < j, of the eight digits x at SI to the result
-// words (columns) at CX. It stores columns 1 to 7 and leaves columns 8 to 15 in the registers
-// adxWindow(7).
+// triangle computes the cross products x[i]·x[j], i < j, where x is the eight-digit block at SI. It
+// adds them to the result words (columns) at CX. Columns 1 to 7 are stored, and columns 8 to 15
+// stay in the registers returned by adxWindow(7).
 func (k *adxKernel) triangle() {
 	columns := map[int]Register{}
 	free := adxWindow(0)

@@ -71,7 +71,7 @@ func reduceADX() {
 
 // quotients emits eight Montgomery reduction steps. They zero the eight words at SI by adding
 // multiples of the lowest eight digits of the modulus (at DI). The quotient digits replace the
-// zeroed words, and the upper half of the sum stays in the registers adxWindow(0).
+// zeroed words. The upper half of the sum stays in the registers returned by adxWindow(0).
 func (k *adxKernel) quotients(k0 Mem) {
 	for i, r := range adxWindow(0) {
 		MOVQ(adxWord(RSI, i), r)
@@ -86,9 +86,9 @@ func (k *adxKernel) quotients(k0 Mem) {
 	}
 }
 
-// subtract emits part of a conditional subtraction. For the given number of digits, it subtracts
-// the modulus at DI, masked with BX, from the number at SI and stores the result at CX. AX holds
-// the borrow as a mask.
+// subtract emits the reduction's final, conditional subtraction for the given number of digits. It
+// masks the modulus at DI with BX, subtracts it from the number at SI, and stores the result at CX.
+// AX holds the borrow as 0 or -1.
 func (k *adxKernel) subtract(digits int) {
 	w := adxWindow(0)[:digits]
 	for i, r := range w {

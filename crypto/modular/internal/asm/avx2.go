@@ -103,7 +103,7 @@ type avx2Block struct {
 	label  string
 	limbs  int
 	part   part
-	source Register // optional byte offset added to column addresses when loading
+	source Register // if not nil, holds the byte offset from the output columns to the input columns
 }
 
 // avx2Blocks emits three loops that process the digits from pointer to limit in blocks of six, four
@@ -141,9 +141,9 @@ func (b avx2Block) factors() (list []Op) {
 	return list
 }
 
-// step multiplies each element of factors by multiplier and adds the products to consecutive
-// columns, starting at column s of base. factors may be shorter than a block. The lowest column
-// ends up in Y12, and the others move down one place in the b.column registers.
+// step adds factors[i]·multiplier to column s+i for each i. base points to column 0, and factors
+// may be shorter than a block. The window then slides: column s ends up in Y12, and the other
+// columns move down one register.
 func (b avx2Block) step(base Register, s int, multiplier Register, factors []Op) {
 	for i := range b.limbs {
 		from := Op(b.part.of(base, s+i).Idx(b.source, 1))
@@ -164,8 +164,8 @@ func (b avx2Block) step(base Register, s int, multiplier Register, factors []Op)
 	}
 }
 
-// pass multiplies the limbs in b.factors by the operand in memory from DX to R9. It adds the
-// products to the columns at AX and writes those columns back to memory.
+// pass multiplies the limbs in b.factors by the operand that starts at address DX and ends at R9.
+// It adds the products to the columns at AX and writes those columns back to memory.
 func (b avx2Block) pass() {
 	for _, unrolled := range []int{fullBlock, 1} {
 		while(fmt.Sprint(b.label, "_pass", unrolled), RDX, R9, unrolled*tripleSize, func() {

@@ -84,9 +84,10 @@ func selectBytes() {
 	advance(unrolled*groupBytes, RBX)
 }
 
-// interleaveBytes transposes the bytes in Y0 to Y7 into one digit for each of eight packs, in Y8 to
-// Y15. Each round interleaves adjacent registers within groups of 8, then 4, then 2. The low
-// results go to the first half of the group and the high results to the second.
+// interleaveBytes assembles digits from their bytes. On entry, Yi holds byte i of 32 digits. On
+// exit, Y8 to Y15 hold the digits, one register per pack. Three rounds interleave adjacent
+// registers, in groups of 8, 4 and 2. Each round writes its low results to the first half of the
+// group and its high results to the second.
 func interleaveBytes() {
 	from, to := 0, 8
 	for round, unpacks := range [][2]func(...Op){

@@ -73,8 +73,8 @@ func gatherColumns(s int) {
 }
 
 // quotientDigit computes digit s of the current block of the Montgomery quotient from the columns
-// in Y0 to Y2. It stores the digit in the array at R10, and its two limbs and their sum in the
-// array at CX. It also leaves those three values in Y3 to Y5, and the carry in Y15.
+// in Y0 to Y2. It stores the digit in the array at R10. The digit's Karatsuba triple is stored in
+// the array at CX and also left in Y3 to Y5. The carry is left in Y15.
 func quotientDigit(s int) {
 	VPSUBQ(Y0, Y2, Y2)
 	VPSUBQ(Y1, Y2, Y2)
@@ -92,9 +92,9 @@ func quotientDigit(s int) {
 	VMOVDQU(Y12, limb(R10, s))
 }
 
-// quotientLimbs sets low and high to the limbs of (first + second·2^28)·k0 mod 2^56. Y6 and Y7 must
-// hold the limbs of k0. Both results are on the reduction's critical path, so they are computed
-// together to reduce latency.
+// quotientLimbs computes the quotient digit (first + second·2^28)·k0 mod 2^56 and puts its limbs in
+// low and high. Y6 and Y7 must hold the limbs of k0 = -1/m mod 2^56. Both results are on the
+// reduction's critical path, so they are computed together to reduce latency.
 func quotientLimbs(first, second, low, high Register) {
 	VPSRLQ(Imm(limbBits), first, high)
 	VPAND(Y14, first, low)
@@ -109,8 +109,9 @@ func quotientLimbs(first, second, low, high Register) {
 	VPAND(Y14, high, high)
 }
 
-// eliminate zeroes the low 28 bits of column by adding the quotient limb q times the lowest digit
-// of m, then carries the remaining bits into next.
+// eliminate multiplies the quotient limb q by the two lowest limbs of the modulus and adds the
+// products to column and next. This zeroes the low 28 bits of column. The remaining bits are
+// carried into next.
 func eliminate(q, column, next Register) {
 	addProduct(lows.of(RBX, 0), q, column)
 	addProduct(highs.of(RBX, 0), q, next)

@@ -65,7 +65,7 @@ var (
 // remaining registers itself.
 var (
 	columns = RAX // pointer to the columns being accumulated
-	digits  = RDX // next digits of the factor that is read from memory
+	digits  = RDX // pointer to the next digits of the factor that is read from memory
 	end     = R9  // end address of the factor that is read from memory
 )
 
@@ -142,9 +142,9 @@ func broadcast(value uint64, to Register) {
 	VPBROADCASTQ(RAX, to)
 }
 
-// step multiplies factor(0) to factor(count-1) by digit and adds the products to the column
-// registers, starting at column(s). It stores column s in the array at base and reuses that
-// register for column s+10.
+// step multiplies the first count factor registers by digit and adds the products to the column
+// registers, starting at column(s). It stores column s in the array at base and reuses its register
+// for column s+10.
 func step(base Register, s, count int, digit Op) {
 	for i := range count {
 		VPMADD52LUQ(factor(i), digit, column(s+i))
@@ -156,10 +156,10 @@ func step(base Register, s, count int, digit Op) {
 	}
 }
 
-// pass multiplies the factor registers by an operand in memory, whose length is a positive multiple
-// of ten digits. The registers digits and end delimit that operand, and the register columns points
-// to the running sum. On entry, column(0) to column(9) must hold the first ten columns of the sum.
-// On exit, they hold the last ten, whose address is in the register columns.
+// pass multiplies the factor registers by an operand in memory and adds the product to a running
+// sum. The operand starts at DX and ends at R9; its length must be a positive multiple of ten
+// digits. On entry, AX points to the first ten columns of the sum, which must also be in the column
+// registers. On exit, those registers hold the last ten columns, and AX holds their address.
 func pass(label string) {
 	repeat(label, digits, end, func() {
 		for s := range block {
@@ -255,8 +255,8 @@ func finishSquare() {
 	})
 }
 
-// reductionKernel emits reduceIFMA, the Montgomery reduction. It adds multiples of m to zero ten
-// columns at a time, then propagates the carries.
+// reductionKernel emits reduceIFMA, the Montgomery reduction. It clears the low columns, ten at a
+// time, by adding multiples of m. It then propagates the carries.
 func reductionKernel() {
 	begin("reduceIFMA", "func(z []uint64, t []uint64, m []uint64, k0 *[8]uint64)",
 		"reduceIFMA sets z to t/R mod m, below 2m. z and m have n digits, where n is a positive multiple",
@@ -292,10 +292,11 @@ func reductionKernel() {
 }
 
 // quotient emits one Montgomery reduction step. It computes a quotient digit q from column(s) and
-// adds q times the ten lowest digits of the modulus, which zeroes the low 52 bits of that column.
-// The carry out of those bits therefore equals the original column divided by 2^52, rounded up, and
-// needs no multiplication. The next quotient digit depends on only two of the multiplications, so
-// these come first.
+// adds q times the ten lowest digits of the modulus.
+//
+// The addition is known to zero the column's low 52 bits, so their carry needs no multiplication:
+// it is the original column divided by 2^52, rounded up. The two products that the next quotient
+// digit depends on are computed first.
 func quotient(t Register, s int) {
 	q, lowest := factor(s), column(s)
 	VPXORQ(q, q, q)
@@ -314,7 +315,8 @@ func quotient(t Register, s int) {
 	}
 }
 
-// carry propagates the carries of the n columns that t points to and stores the resulting digits.
+// carry propagates the carries of the columns at t and stores the resulting digits in the kernel's
+// output z.
 func carry(t Register) {
 	words := RCX
 	limit := R8
@@ -334,7 +336,7 @@ func carry(t Register) {
 }
 
 // quotientKernel emits quotientIFMA, which implements ifma.SubtractQuotient ten columns at a time.
-// It computes R-1-q as the bitwise complement of q.
+// It subtracts the quotient q by adding its bitwise complement, R-1-q.
 func quotientKernel() {
 	begin("quotientIFMA", "func(t []uint64, q []uint64, offset []uint64, shift *[8]uint64)",
 		"quotientIFMA sets t to t·2^shift + offset + R-1 - q without carrying. t has 2n columns, and q and",

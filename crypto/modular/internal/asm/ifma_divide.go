@@ -29,7 +29,7 @@ func remainderKernel() {
 	table := loadBase("table", RBX)
 	skipWords(z, words, zEnd)
 	broadcast(digitMask, mask)
-	for i := range runDigits + 1 { // the last iteration loads weight, which is power(runDigits)
+	for i := range runDigits + 1 { // the extra iteration loads the weight register, an alias of power(runDigits)
 		VMOVDQU64(at(table, i), power(i))
 	}
 	repeat("remainderIFMA_number", z, zEnd, func() {
@@ -54,7 +54,7 @@ func remainderKernel() {
 		q := low(3)
 		VMOVDQU64(at(table, runDigits+1), m)
 		VMOVDQU64(at(table, runDigits+2), inverse)
-		// shift divides sum by 2^52 modulo m, using the same Montgomery step as func quotient.
+		// shift divides sum by 2^52 modulo m with one Montgomery step; see the quotient function.
 		shift := func(sum Register) {
 			VPXORQ(q, q, q)
 			VPMADD52LUQ(inverse, sum, q)

@@ -6,9 +6,9 @@ import "fmt"
 const Run = 20
 
 // Remainders reduces one or more numbers modulo eight odd moduli m < 2^51, one per lane. For each
-// number, z holds a vector of running remainders and x holds the next [Run] digits, most
-// significant first. Each remainder becomes a value below 2^52 that is congruent to (z·weight +
-// x)/2^104 modulo m.
+// number, z holds a vector of running remainders and x holds the next [Run] digits in big-endian
+// order. Each new remainder is below 2^52 and is congruent modulo m to (z·weight + x)/2^104, where
+// weight comes from table.
 //
 // table holds these vectors, in order: 2^(52·i) mod m for i from Run-1 down to 0, weight, m, and
 // -1/m mod 2^52. Remainders panics if a length is wrong.
@@ -24,7 +24,8 @@ func Remainders(z, x, table []uint64) {
 	remainders(z, x, table)
 }
 
-// Indivisible is the bit that Divisibility sets in a word that none of the tested primes divides.
+// Indivisible is the bit that Divisibility sets in a word if none of the tested primes divides the
+// word.
 const Indivisible = 1 << DigitBits
 
 // Divisibility tests each word of z for divisibility by the primes assigned to its lane. It
@@ -40,8 +41,8 @@ func Divisibility(z, table []uint64) {
 }
 
 // Divisor returns the two Divisibility table values for an odd p, given inverse = 1/p mod 2^64. A
-// number x < 2^52 is a multiple of p if and only if x·factor mod 2^52 is at most (2^52-1)/p. For
-// all other x, (x·factor mod 2^52) + add has the Indivisible bit set.
+// number x < 2^52 is a multiple of p if and only if x·factor mod 2^52 is at most (2^52-1)/p. If x
+// is not a multiple, (x·factor mod 2^52) + add has the Indivisible bit set.
 func Divisor(p, inverse uint64) (factor, add uint64) {
 	return inverse & digitMask, digitMask - digitMask/p
 }

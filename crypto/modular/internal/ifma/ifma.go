@@ -1,6 +1,6 @@
 // Package ifma implements Montgomery arithmetic on eight residues at once, one in each 64-bit lane
 // of a vector register. It uses the instructions VPMADD52LUQ and VPMADD52HUQ (AVX512-IFMA), which
-// amd64 processors have had since about 2019.
+// some amd64 processors have had since about 2019.
 //
 // A pack holds eight residues, each with its own modulus. It consists of n·Lanes words. Digit d of
 // lane l is word d·Lanes+l; digits have 52 bits and the least significant one comes first. The
@@ -93,8 +93,8 @@ func Lookup(z, table []uint64, index *[Lanes]uint64) {
 	lookup(z, table, index)
 }
 
-// Scale sets every lane of z to z·y/2^52 mod m, below 2m, where y is a single digit up to 2^51. The
-// other arguments are as for Mul.
+// Scale sets every lane of z to z·y/2^52 mod m, where y is a single digit up to 2^51. The result is
+// below 2m. The other arguments are as for Mul.
 func Scale(z []uint64, y *[Lanes]uint64, m []uint64, k0 *[Lanes]uint64) {
 	if !isPackLen(len(z)) || len(m) != len(z) {
 		panic(fmt.Sprintf("ifma: %d words with a modulus of %d: want the same number, %s",
@@ -103,7 +103,7 @@ func Scale(z []uint64, y *[Lanes]uint64, m []uint64, k0 *[Lanes]uint64) {
 	scale(z, y, m, k0)
 }
 
-// validPackLens describes the valid pack lengths in panic messages.
+// validPackLens is the part of a panic message that lists the valid pack lengths.
 const validPackLens = "of 80, 160, ... 1280 words"
 
 func isPackLen(words int) bool {

@@ -8,9 +8,9 @@ import "golang.org/x/sys/cpu"
 // not support its instructions.
 //
 // The kernel works on blocks of eight digits and handles leftover digits more slowly, so it is most
-// efficient when the digit count is a multiple of eight. For 64 digits or more, multiples of
-// sixteen are best, because they use Karatsuba multiplication. Memory aligned to 64 bytes is
-// slightly faster.
+// efficient when the digit count is a multiple of eight. For 64 digits or more, a multiple of
+// sixteen is best, because the kernel then uses Karatsuba multiplication. Memory aligned to 64
+// bytes is slightly faster.
 func ADX() *Kernel {
 	if !cpu.X86.HasBMI2 || !cpu.X86.HasADX {
 		return nil
@@ -33,8 +33,8 @@ func multiplyADX(t, x, y, work []uint64) {
 		return
 	}
 	h := n / 2
-	// With x and y split into halves, Karatsuba's middle term x₀·y₁ + x₁·y₀ equals x₀·y₀ + x₁·y₁ -
-	// (x₀-x₁)·(y₀-y₁). The magnitude and sign of the last product are stored separately.
+	// With x and y split into halves, let d = (x₀-x₁)·(y₀-y₁). Karatsuba's middle term x₀·y₁ +
+	// x₁·y₀ equals x₀·y₀ + x₁·y₁ - d. The magnitude and sign of d are stored separately.
 	middle, work := work[:n], work[n:]
 	sign := differenceADX(t[:h], x[:h], x[h:]) ^ differenceADX(t[h:n], y[:h], y[h:])
 	multiplyADX(middle, t[:h], t[h:n], work)

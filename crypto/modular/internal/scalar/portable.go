@@ -24,7 +24,7 @@ func squarePortable(t, x, _ []uint64) {
 	for i, d := range x {
 		t[i+n] = addRow(t[2*i+1:i+n], x[i+1:], d)
 	}
-	var carry, top uint64 // top is the bit that doubling shifts out of the previous word
+	var carry, top uint64 // top is the bit shifted out when the previous word was doubled
 	for i, d := range x {
 		high, low := bits.Mul64(d, d)
 		even, odd := t[2*i], t[2*i+1]

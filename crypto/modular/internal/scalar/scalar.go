@@ -52,7 +52,7 @@ func (k *Kernel) Mul(z, x, y, m []uint64, k0 uint64, t []uint64) {
 	k.reduce(z, product, m, k0)
 }
 
-// Sqr sets z to x²/R mod m, below R. It is equivalent to Mul(z, x, x, m, k0, t) but takes only
+// Sqr sets z to x²/R mod m, with z < R. It is equivalent to Mul(z, x, x, m, k0, t) but takes only
 // about three quarters of the time.
 func (k *Kernel) Sqr(z, x, m []uint64, k0 uint64, t []uint64) {
 	product, work := splitScratch(t, len(z), len(x), len(x), len(m))
