@@ -15,9 +15,9 @@ import (
 type File struct {
 	Path string // relative to the destination folder
 	Data []byte
-	Mode fs.FileMode // exact permissions, for Create and CreateAll
+	Mode fs.FileMode // exact permissions set by CreateAll; Output ignores this field
 
-	Text func(io.Writer) error // if set, Output calls it to stream large content instead of writing Data
+	Text func(io.Writer) error // optional function that streams the content; Output uses it instead of Data
 }
 
 // File permissions.

@@ -9,8 +9,8 @@ import (
 const (
 	groupMarker = ".riskprop-group-readable"
 
-	// groupFolder is the required mode of a group-readable folder. New entries inherit the folder's
-	// group, and only its owner can create the marker file.
+	// groupFolder is the required mode of a group-readable folder. With this mode, new entries
+	// inherit the folder's group, and only the folder's owner can create the groupMarker file.
 	groupFolder = fs.ModeDir | fs.ModeSetgid | 0o750
 )
 

@@ -17,8 +17,8 @@ type Output struct {
 	Dir     string
 	New     bool // fail rather than overwrite an existing file
 	Private bool // restrict new files and folders to their owner; see GroupReadable for the exception
-	// Shared allows concurrent writers of the same file, and gives the files the same permissions
-	// as Private. If Shared is false, a write fails when it detects another write to that file.
+	// Shared allows concurrent writes to the same file. Without it, a write fails if it detects
+	// another writer. Shared also restricts file permissions as Private does.
 	Shared bool
 	// KeepMode preserves the permissions of a file that is replaced.
 	KeepMode bool
@@ -43,8 +43,7 @@ func (o Output) Check(paths ...string) error {
 			return errors.Join(err, s.discard())
 		}
 	}
-	// Another writer may already be using the new folders. Setting Shared makes discard tolerate
-	// that.
+	// Set Shared so that discard does not fail if another writer is already using the new folders.
 	s.Shared = true
 	return s.discard()
 }

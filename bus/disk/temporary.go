@@ -38,7 +38,7 @@ var (
 // It allows for slow writers and for clock skew on network shares.
 const staleAfter = 24 * time.Hour
 
-// tryLock is a variable so that tests can simulate a file system without locks.
+// tryLock is Lock. Tests replace it to simulate a file system without locks.
 var tryLock = Lock
 
 func lockPath(path string) string { return strings.TrimSuffix(path, filepath.Ext(path)) + ".lock" }
@@ -108,7 +108,7 @@ func sweepBeside(path string) (writers int, err error) {
 }
 
 // sweep removes abandoned temporary files and folders from dir, as well as entries matching
-// isLegacy. It returns the destination name of each temporary file or folder that is still locked.
+// isLegacy. It returns the final names of the files and folders that are still locked for writing.
 func sweep(dir string, isLegacy func(fs.DirEntry) bool) (live []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) { // a write-only folder cannot be listed
@@ -130,8 +130,8 @@ func sweep(dir string, isLegacy func(fs.DirEntry) bool) (live []string, err erro
 	return live, errors.Join(errs...)
 }
 
-// removeIfDead removes a lock file and its temporary file or folder if their writer has died. It
-// reports whether the lock is known to be held.
+// removeIfDead removes a lock file and the corresponding temporary file or folder if the process
+// that created them has died. It reports whether the lock is known to be held.
 func removeIfDead(lock string) (locked bool, err error) {
 	path := strings.TrimSuffix(lock, ".lock") + ".tmp"
 	file, err := os.OpenFile(lock, os.O_RDWR|NoFollow, 0)

@@ -17,9 +17,10 @@ const (
 	maxLoaded   = 512 << 20
 )
 
-// OpenText opens a CSV, JSON or HTML file written by riskprop. A big bank produces large files, so
-// size alone does not indicate corruption. A large file is first scanned in constant memory, and
-// rejected if a chunk does not look like the expected format. JSON files are limited to 2 GiB.
+// OpenText opens a CSV, JSON or HTML file written by riskprop. It first scans a large file in
+// constant memory, and rejects the file if a chunk does not look like the expected format. Size
+// alone does not indicate corruption, because big banks produce large files. JSON files are limited
+// to 2 GiB.
 func OpenText(path string) (*os.File, error) {
 	if err := checkText(path, maxStreamed); err != nil {
 		return nil, err

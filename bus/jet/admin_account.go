@@ -76,10 +76,10 @@ func (o *operator) loadAccount(ctx context.Context) error {
 	return nil
 }
 
-// commonSize returns the common stream's size limit, given its number of sources and bytes used, or
-// -1 if the account does not require a limit. Duplicate heads can accumulate without bound, so the
-// limit grows in steps, keeping at least a quarter of a step free. It is capped at the account's
-// maximum stream size.
+// commonSize returns the size limit for a common stream with the given number of sources and bytes
+// used. It returns -1 if the account does not require a limit. Duplicate heads can accumulate
+// without bound, so the limit grows in steps, keeping at least a quarter of a step free. The limit
+// is capped at the account's maximum stream size.
 func (o *operator) commonSize(sources int, used int64) int64 {
 	if !o.account.Limits.MaxBytesRequired {
 		return -1
@@ -121,8 +121,9 @@ func (o *operator) grow(ctx context.Context) error {
 	return err
 }
 
-// checkRestoreLimits checks that the server and the account limits allow a restore. If streams must
-// have size limits, it also estimates the common stream's restored size in o.restored.
+// checkRestoreLimits checks that the server and the account limits allow a restore. If the account
+// requires stream size limits, it also sets o.restored to the estimated size of the restored common
+// stream.
 func (o *operator) checkRestoreLimits(ctx context.Context, common Saved) error {
 	if err := CheckSnapshots(o.nc); err != nil {
 		return err
@@ -233,7 +234,7 @@ func (o *operator) checkStorage(added int64, isNew bool) error {
 	switch hundredths := quota / (10 * mb); {
 	case hundredths > 0:
 		p.Remedy += fmt.Sprintf(", or choose a smaller quota (riskprop log create --quota %g)", float64(hundredths)/100)
-	case o.headsConfig("").MaxBytes > headsQuota: // a smaller parts quota would also reduce the heads quota
+	case o.headsConfig("").MaxBytes > headsQuota: // lowering the quota may still help, by shrinking the heads streams
 		p.Remedy += smallerQuota
 	}
 	return p
@@ -251,7 +252,9 @@ func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	}
 	limits, used := o.account.Limits, int64(o.account.Store)
 	switch most, reserved := limits.MaxStore, int64(o.account.ReservedStore); {
-	case most > 0 && reserved > most: // the limit was lowered; even shrinking a stream now fails
+	// The limit was lowered after the storage was reserved. The server now refuses even to shrink a
+	// stream.
+	case most > 0 && reserved > most:
 		return exceeded(codeAccountFull, "%d bytes of storage, but has reserved %d", most, reserved)
 	case most > 0 && used > min(most-MaxPartMessage, most/5*4):
 		p := exceeded(codeAccountFull, "%d bytes of storage, and has used %d", most, used)

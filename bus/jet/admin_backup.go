@@ -148,10 +148,10 @@ func isRestoring(c jetstream.StreamConfig) bool {
 	return slices.Equal(c.Subjects, []string{restoringPrefix + c.Name})
 }
 
-// Save writes the server's snapshot of stream to w. It returns a summary of the contents and the
-// stream's quota, ignoring any reduction by [Shrink]. The snapshot reflects the stream at the start
-// of the transfer. Save parses the snapshot as it arrives, and passes the records to the callback
-// in the same way as [ReadSnapshot].
+// Save writes the server's snapshot of stream to w. The snapshot reflects the stream at the start
+// of the transfer. Save parses it as it arrives, and passes records to the function each, as
+// [ReadSnapshot] does. It returns a summary of the contents, and the quota that the stream had
+// before any call to [Shrink].
 func Save(
 	ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writer, each func(bus.Record) error,
 ) (contents Contents, quota int64, err error) {

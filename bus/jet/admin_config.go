@@ -23,9 +23,10 @@ const (
 	headsShare = 1 << 13
 )
 
-// These replace headsQuota with a lower minimum for a trial log (riskprop demo --setup). Such a log
-// holds one session, whose number of rounds is bounded by the key size. With up to eleven banks,
-// each writes less than 100 kB of heads.
+// In a trial log (riskprop demo --setup), the minimum quota of a heads stream is the parts quota
+// divided by trialHeadsShare, clamped between trialHeadsQuota and headsQuota. Such a log holds one
+// session, and the key size bounds its number of rounds. In a trial of up to eleven banks, each
+// bank writes less than 100 kB of heads.
 const (
 	trialHeadsQuota = 1 << 20
 	trialHeadsShare = 16
@@ -38,7 +39,7 @@ const duplicateWindow = 100 * time.Millisecond
 // Difference describes a stream or consumer setting that differs from the value a log requires.
 type Difference struct {
 	Field      string // name in jetstream.StreamConfig or jetstream.ConsumerConfig
-	Want, Have string // values in JSON
+	Want, Have string // required and actual values, encoded as JSON
 }
 
 // ConfigError means that a stream or a consumer exists, but with a configuration that is unsuitable
@@ -95,13 +96,13 @@ func (o *operator) partsConfig(member string) jetstream.StreamConfig {
 }
 
 // copyConfig returns the configuration of a stream that copies member's heads; see [Retake]. Its
-// size limit is twice quota, to leave space for the headers that the server adds and for some
-// duplicates. A member can cause duplicates by setting message headers that make all its heads be
-// copied again whenever a server starts.
+// size limit is 2*quota, to leave space for the headers that the server adds and for some
+// duplicates. A member can cause duplicates: certain message headers make the server copy all of
+// that member's heads again on every start.
 func (o *operator) copyConfig(member, mark string, quota int64) jetstream.StreamConfig {
 	c := o.sourcingConfig(CopyStream(o.want.Name, member, mark), HeadsStream(o.want.Name, member))
 	c.MaxBytes = max(-1, 2*quota)
-	c.Metadata = nil // copying heads must not record an owner for the log
+	c.Metadata = nil // creating a copy must not claim ownership of the log
 	return c
 }
 
@@ -127,7 +128,7 @@ func (o *operator) sourcingConfig(name string, from ...string) jetstream.StreamC
 	return c
 }
 
-// baseConfig returns the settings shared by all of a log's streams.
+// baseConfig returns the default settings for a log's streams.
 func (o *operator) baseConfig(name string, quota int64) jetstream.StreamConfig {
 	return jetstream.StreamConfig{
 		Name:              name,
@@ -162,10 +163,10 @@ func (o *operator) consumerConfig(reader string) jetstream.ConsumerConfig {
 	}
 }
 
-// mergeExisting returns want, adjusted to preserve settings of the existing stream: the fields in
-// ignoredFields, any extra replicas, and all current sources, including former members' streams and
-// copies of heads streams. The quota is also kept, unless a new one is requested or the common
-// stream needs to grow.
+// mergeExisting returns want, adjusted to preserve settings of the existing stream. It keeps the
+// fields in ignoredFields, any extra replicas and all current sources. The sources may include
+// former members' streams and copies of heads streams. It also keeps the quota, unless a new one is
+// requested or the common stream needs to grow.
 func (o *operator) mergeExisting(want jetstream.StreamConfig, info *jetstream.StreamInfo) jetstream.StreamConfig {
 	have := info.Config
 	if o.want.Quota == 0 {
@@ -196,8 +197,9 @@ func (o *operator) mergeExisting(want jetstream.StreamConfig, info *jetstream.St
 	return want
 }
 
-// placement returns the cluster placement for a new stream. It is inherited from the log's common
-// stream, where a NATS provider may have set it, or from the previous log if this log is new.
+// placement returns the cluster placement for a new stream. It uses the common stream's placement,
+// which a NATS provider may have set. If there is no common stream, it uses the placement of the
+// log o.want.Previous.
 func (o *operator) placement(ctx context.Context) (*jetstream.Placement, error) {
 	if !o.cluster {
 		return nil, nil

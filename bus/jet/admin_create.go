@@ -26,7 +26,7 @@ func (o *operator) createStream(ctx context.Context, want jetstream.StreamConfig
 	switch api := apiError(err); {
 	case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse): // not every server may know of a new stream yet
 		return fmt.Errorf("%w: %w", errAgain, err)
-	case o.cannotOpen(err): // a retry would create an empty stream
+	case o.cannotOpen(err): // do not retry: that would replace the unreadable stream with an empty one
 		return problem("the server cannot open the stream's files, and has deleted any existing ones",
 			diskAdvice+"; riskprop server then restores the files, but a stock nats-server does not")
 	case api.ErrorCode == codeSubjectsOverlap && len(want.Subjects) > 0:

@@ -11,10 +11,10 @@ import (
 )
 
 // Delete deletes a log and all its records, even if an earlier release created it, and returns its
-// size in bytes per replica. Only the operator can call Delete. The error wraps bus.ErrNone if the
-// log does not exist. If the common stream exists but a member's stream is lost, nothing is deleted
-// and the error wraps both bus.ErrNone and [ErrIncomplete]. A partly restored log can be deleted
-// regardless.
+// size in bytes per replica. It requires the operator's NATS permissions. The error wraps
+// bus.ErrNone if the log does not exist. If the common stream exists but a member's stream is lost,
+// nothing is deleted and the error wraps both bus.ErrNone and [ErrIncomplete]. A partly restored
+// log can be deleted regardless.
 func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) {
 	o, err := newOperator(ctx, nc, LogConfig{Name: name})
 	if err != nil {
@@ -28,8 +28,8 @@ func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) 
 		return 0, fmt.Errorf("%w: there is no log %s", bus.ErrNone, name)
 	}
 	// Refuse to delete an incomplete log, because streams that the servers cannot load would stay
-	// on disk. Delete removes the common stream first, so if that is missing, assume that an
-	// earlier Delete was interrupted.
+	// on disk. Skip this check if the common stream is missing. That stream is deleted first, so
+	// its absence suggests an interrupted Delete.
 	if common := find(streams, name); common != nil && !isRestoring(common.Config) {
 		if err := checkComplete(name, streams); err != nil {
 			return 0, err

@@ -8,14 +8,14 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// recordTokens appears in the subject pattern of every stream to which records are published.
+// recordTokens is a substring of the subject patterns of heads and parts streams.
 const recordTokens = "risk.*.*.*."
 
 // isForeign reports whether a stream belongs to another application. A name such as RISK does not
 // prove that the stream is part of a log, so isForeign examines its subjects and sources.
 func isForeign(c jetstream.StreamConfig) bool {
-	// A stream with no subjects or sources gets its own name as its subject, even if it once had
-	// sources. Only its settings then show whether it is part of a log.
+	// If a stream has no subjects or sources, the server uses the stream's name as its subject,
+	// even if it once had sources. Identify such a stream by its other settings.
 	if slices.Equal(c.Subjects, []string{c.Name}) {
 		return c.Duplicates != duplicateWindow || !c.DenyDelete || !c.DenyPurge
 	}

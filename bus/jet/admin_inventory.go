@@ -97,10 +97,10 @@ func find(all []*jetstream.StreamInfo, name string) *jetstream.StreamInfo {
 	return nil
 }
 
-// checkComplete returns an error wrapping ErrIncomplete and bus.ErrNone if the given streams depend
-// on one that is not among them (see the function related). This can happen because a server
-// silently skips streams with unreadable metadata. Empty heads and parts streams, such as those
-// left by an interrupted Prepare, have no dependencies.
+// checkComplete returns an error wrapping ErrIncomplete and bus.ErrNone if any of the given streams
+// depends on a missing stream. A stream can be missing because a server silently skips streams with
+// unreadable metadata. The function [related] defines the dependencies. Empty heads and parts
+// streams, such as those left by an interrupted Prepare, have none.
 func checkComplete(log string, all []*jetstream.StreamInfo) error {
 	var lost []string
 	need := func(stream string) {
@@ -124,9 +124,8 @@ func checkComplete(log string, all []*jetstream.StreamInfo) error {
 	return nil
 }
 
-// related returns the streams that must exist if a member's heads, parts or copy stream is in use:
-// the common stream, and that member's heads and parts streams. It returns nil for any other kind
-// of stream.
+// related returns the streams on which a member's stream depends: the common stream and that
+// member's heads and parts streams. It returns nil unless stream is a heads, parts or copy stream.
 func related(log, stream string) []string {
 	for prefix, suffix := range map[string]int{
 		HeadsStream(log, ""): 0,
@@ -141,8 +140,8 @@ func related(log, stream string) []string {
 	return nil
 }
 
-// deleteCopy deletes the named copy of member's heads stream. It refuses if the copy's last head is
-// missing from the original.
+// deleteCopy deletes the named copy of member's heads stream. If the copy's last head is missing
+// from the original stream, it returns an error instead.
 func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 	heads := o.headsConfig(member)
 	err := o.retryStream(ctx, name, func(ctx context.Context) error {
@@ -162,9 +161,9 @@ func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 	return o.deleteStream(ctx, name)
 }
 
-// WrittenSince takes the subject of a head in the log cfg.Name, and reports whether the head's
-// author later wrote a head to the other log, according to the servers' clocks. Only the operator
-// can call it.
+// WrittenSince looks up a head by its subject in the log cfg.Name. It reports whether the same
+// author later wrote a head to the log named other, according to the servers' clocks. It requires
+// the operator's NATS permissions.
 func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other string) (bool, error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

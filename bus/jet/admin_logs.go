@@ -16,8 +16,8 @@ type Stored struct {
 	Members []string          // sorted member names, including members whose streams are lost
 	Owner   map[string]string // stream metadata identifying the owner; nil if none is recorded
 
-	// Err is non-nil if Streams is incomplete. It wraps ErrRestoring or ErrIncomplete, unless a
-	// stream is merely unavailable or belongs to another application.
+	// Err is non-nil if Streams is incomplete. It either wraps ErrRestoring or ErrIncomplete, or
+	// reports a stream that is unavailable or belongs to another application.
 	Err error
 
 	// placement selects the cluster servers that store the log. It comes from the common stream or,
@@ -25,8 +25,9 @@ type Stored struct {
 	placement *jetstream.Placement
 }
 
-// Logs returns the logs that have any stream on the servers, by name. Another application's stream
-// in the account appears as a log without members. Only the operator can call Logs.
+// Logs returns the logs on the servers, including incomplete ones, keyed by name. Another
+// application's stream in the account appears as a log without members. Logs requires permission to
+// list streams, which the operator has.
 func (l *Log) Logs(ctx context.Context) (map[string]Stored, error) {
 	var unavailable []string
 	all, err := l.listStreams(ctx, func(name string) error {

@@ -103,10 +103,11 @@ func (r ownerRules) checkMark(metadata map[string]string) error {
 	return r.errOtherOwner("it was created for parties with other keys")
 }
 
-// isSameConsortium reports whether two sets of parties overlap enough to be the same consortium,
-// given the size of their intersection (known) and of the smaller set (total). In a shared NATS
-// account a majority is required, because different consortia can have a bank or the operator in
-// common. Per-party accounts serve one consortium at a time, so one common party suffices.
+// isSameConsortium reports whether two sets of parties overlap enough to be the same consortium.
+// known is the number of parties in both sets, and total is the size of the smaller set. In a
+// shared NATS account a majority is required, because different consortia can have a bank or the
+// operator in common. Per-party accounts serve one consortium at a time, so one common party
+// suffices.
 func (r ownerRules) isSameConsortium(known, total int) bool {
 	if r.shared {
 		return 2*known > total
@@ -182,7 +183,8 @@ func (l *Log) ownershipConfigs(ctx context.Context) (streams []jetstream.StreamC
 		}
 	}
 	switch {
-	case missing && errors.Is(err, ErrDenied): // creating a log needs no permission to list streams
+	// Assume that the log is new, so that it can be created without permission to list streams.
+	case missing && errors.Is(err, ErrDenied):
 		return nil, nil
 	case streams == nil && unavailable != nil:
 		return nil, unavailable
@@ -190,9 +192,9 @@ func (l *Log) ownershipConfigs(ctx context.Context) (streams []jetstream.StreamC
 	return streams, err
 }
 
-// checkUsable returns an error if the log belongs solely to another consortium. Success is cached.
-// It first waits for the log to exist; otherwise a retried write could land in a log that another
-// consortium creates later.
+// checkUsable waits for the log to exist, and returns an error if it belongs solely to another
+// consortium. Without the wait, a retried write could land in a log that another consortium creates
+// later. A successful result is cached.
 func (l *Log) checkUsable(ctx context.Context) error {
 	if l.cfg.Owner == nil || l.usable.Load() {
 		return nil
@@ -204,7 +206,7 @@ func (l *Log) checkUsable(ctx context.Context) error {
 	if err == nil {
 		err = l.CheckOwner(ctx)
 	}
-	// A bank that is not permitted to inspect streams relies on the operator's check.
+	// A bank that is not permitted to inspect streams relies on the operator to check ownership.
 	if err != nil && !errors.Is(err, ErrTwoOwners) && !errors.Is(err, ErrDenied) {
 		return err
 	}
@@ -212,8 +214,8 @@ func (l *Log) checkUsable(ctx context.Context) error {
 	return nil
 }
 
-// commonInfo fetches the common stream's info, without retrying. Like a party's other requests, it
-// reports a missing stream as a transient error.
+// commonInfo fetches the common stream's info, without retrying. If the stream is missing, it
+// returns the transient error nats.ErrNoResponders, for consistency with other requests.
 func (l *Log) commonInfo(ctx context.Context) (*jetstream.StreamInfo, error) {
 	s, err := l.js.Stream(ctx, l.cfg.Stream)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
@@ -227,7 +229,7 @@ func (l *Log) commonInfo(ctx context.Context) (*jetstream.StreamInfo, error) {
 
 // Claim records cfg.Owner as the owner of an existing log, unless [Log.CheckOwner] fails. The owner
 // is stored on the common stream and on the streams of cfg.Members, so that it survives the loss of
-// any one stream. Only the operator can call Claim.
+// any one stream. Claim requires the operator's NATS permissions.
 func Claim(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

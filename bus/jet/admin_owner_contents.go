@@ -14,8 +14,8 @@ import (
 	"riskprop/bus"
 )
 
-// ownerEvidence holds the data used to infer who owns a log from an earlier release, which did not
-// record owners.
+// ownerEvidence holds the data used to infer who owns a log. It is needed because earlier releases
+// did not record the owner.
 type ownerEvidence struct {
 	members  []string
 	sessions map[string][]bus.Record // the heads of round 0, by session
@@ -44,8 +44,8 @@ func (r ownerRules) checkEvidence(e ownerEvidence) error {
 		if !r.isSameConsortium(countCommon(e.members, known), min(len(e.members), len(known))) {
 			return r.errOtherOwner(fmt.Sprintf("its members are %.64q", e.members))
 		}
-		// An unverifiable head indicates another consortium only in a shared account. With
-		// per-party accounts, one member's invalid head must not lock the operator out.
+		// In a shared account, attribute an unverifiable head to another consortium. Do not do so
+		// with per-party accounts, where one member's invalid head must not lock the operator out.
 		signed := r.countSigned(e.first)
 		own = signed > 0
 		if signed < len(e.first) && r.shared {
@@ -71,9 +71,9 @@ func (r ownerRules) classify(heads []bus.Record) (own, foreign bool) {
 	if !r.shared {
 		return signed > 0, signed == 0
 	}
-	// One signature by a known key is inconclusive, since that bank may be in both consortia. One
-	// by an unknown key is also inconclusive, since it may be a member's former key, unless the
-	// owner has an invitation, which lists all former keys.
+	// A single known signer is inconclusive, since that bank may be in both consortia. A single
+	// unknown signer may be a member using a former key. That can be ruled out if the owner has an
+	// invitation, because the invitation lists all former keys.
 	unknown := len(heads) - signed
 	return signed > 1, unknown > 1 || (unknown == 1 && signed > 1 && r.owner.isInvited())
 }

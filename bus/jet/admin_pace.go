@@ -12,11 +12,11 @@ import (
 // chunks, so a full window must also be transmitted within a few seconds.
 const (
 	chunkSize    = 32 << 10
-	narrowWindow = 16  // unacknowledged chunks on a slow link; 4 s of data at 1 Mbit/s
-	wideWindow   = 128 // unacknowledged chunks on a fast link; 840 Mbit/s at a 40 ms round trip
+	narrowWindow = 16  // window for a slow link; takes 4 s to send at 1 Mbit/s
+	wideWindow   = 128 // window for a fast link; allows 840 Mbit/s with a 40 ms round trip
 
-	// fastFillTime is the threshold for a fast link: one that delivers narrowWindow chunks in this
-	// time delivers wideWindow chunks in 4 s.
+	// A link is considered fast if it delivers narrowWindow chunks within fastFillTime. At that
+	// rate, wideWindow chunks take 4 s.
 	fastFillTime = 500 * time.Millisecond
 	// shortRoundTrip is the round-trip time below which narrowWindow does not limit throughput.
 	shortRoundTrip = 5 * time.Millisecond
@@ -55,8 +55,8 @@ func fillsQuickly(chunks *nats.Subscription) bool {
 	return false
 }
 
-// uploadPace holds the times of recent acknowledgements during a snapshot upload. They determine
-// how many chunks may be in flight.
+// uploadPace holds the times of recent acknowledgements during a snapshot upload. It is used to
+// limit the number of chunks in flight.
 type uploadPace []time.Time
 
 // acknowledged records an acknowledgement and returns how many chunks may now be in flight: the

@@ -10,16 +10,15 @@ import (
 // codeUpdateFailed is the server's error code for a stream update that it cannot store.
 const codeUpdateFailed jetstream.ErrorCode = 10069
 
-// cannotOpen reports whether err means that a standalone server failed to open the files of a
-// stream or consumer it was creating. It matches the error text, as there is no specific error
-// code.
+// cannotOpen reports whether err means that a standalone server failed to open files while creating
+// a stream or consumer. It matches the error text, as there is no specific error code.
 func (o *operator) cannotOpen(err error) bool {
 	return !o.cluster && strings.Contains(apiError(err).Description, "error creating store")
 }
 
-// rewriteStreams makes a standalone server rewrite the metadata of the log's streams. The server
-// keeps damaged metadata when it creates a stream over existing files, and would skip the stream at
-// its next start. Clusters keep the metadata in their Raft log and need no rewrite.
+// rewriteStreams makes a standalone server rewrite the metadata of the log's streams. Creating a
+// stream over existing files leaves damaged metadata in place, so the server would skip the stream
+// after a restart. Clusters keep the metadata in their Raft log and need no rewrite.
 func (o *operator) rewriteStreams(ctx context.Context) error {
 	if o.cluster {
 		return nil
@@ -33,8 +32,8 @@ func (o *operator) rewriteStreams(ctx context.Context) error {
 	return nil
 }
 
-// rewriteStream updates a stream with its current settings. A missing stream or rejected settings
-// are left for prepareStream to handle.
+// rewriteStream updates a stream with its current settings. If the stream is missing or the server
+// rejects the settings, it returns nil; prepareStream handles those cases.
 func (o *operator) rewriteStream(ctx context.Context, name string) error {
 	s, err := o.js.Stream(ctx, name)
 	if err == nil && !isForeign(s.CachedInfo().Config) {
@@ -56,8 +55,8 @@ func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 	if o.cannotOpen(err) {
 		err = o.removeConsumerFiles(ctx, reader)
 	}
-	// Consumers reserve no storage, so in a cluster codeStorageFull means that the limit on
-	// replicated streams and consumers (HA assets) has been reached.
+	// In a cluster, codeStorageFull here means that there are too many replicated streams and
+	// consumers (HA assets). It cannot refer to storage, because consumers reserve none.
 	if o.cluster && apiError(err).ErrorCode == codeStorageFull {
 		return errHAAssets(err)
 	}
@@ -70,8 +69,8 @@ func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 }
 
 // removeConsumerFiles removes the files of a consumer that the server cannot load. It creates a
-// consumer of the same name with the "direct" option, for which the server opens no files. Deleting
-// that consumer then removes the old files.
+// consumer of the same name with the "direct" option, so that the server does not open the files.
+// Deleting that consumer then removes them.
 func (o *operator) removeConsumerFiles(ctx context.Context, reader string) error {
 	request := map[string]any{"stream_name": o.want.Name, "config": map[string]any{
 		"name": reader, "direct": true, "deliver_subject": "unused", "ack_policy": "none",
