@@ -108,8 +108,8 @@ func (c *chain) siftDown(i int) {
 	}
 }
 
-// runChains runs chains to completion, one per lane. Whenever a lane is idle it calls start to set
-// up another chain, until start returns false. It uses two packs of scratch memory.
+// runChains runs chains to completion, one per lane, using two packs of scratch memory. It calls
+// start to set up a new chain for each idle lane, until start returns false.
 func (w *worker) runChains(start func(c *chain) bool) {
 	var chains [maxLanes]chain
 	var others [maxLanes][]uint64

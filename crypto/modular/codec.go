@@ -32,8 +32,9 @@ func (r *Ring) Radix() int {
 	return r.context.e.digitBits * r.context.digits / 2
 }
 
-// Codec returns a codec for the Montgomery radix 2^radix. A value other than [Ring.Radix] costs one
-// multiplication per residue. Codec panics unless the modulus is a square.
+// Codec returns a codec for the Montgomery radix 2^radix. If radix differs from [Ring.Radix],
+// encoding and decoding each cost one multiplication per residue. Codec panics unless the modulus
+// is a square.
 func (r *Ring) Codec(radix int) *Codec {
 	shift := r.Radix() - radix
 	c := &Codec{ring: r, limit: new(big.Int).Lsh(r.root.m, 1).Bytes()}

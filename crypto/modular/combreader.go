@@ -12,7 +12,8 @@ type combReader struct {
 	w      *worker
 	secret *secrets
 	packs  int
-	// buffers holds fetched table entries. It has space for one lookup's results per table block.
+	// buffers holds fetched table entries. Each table block has space for the results of one
+	// lookup.
 	buffers []uint64
 }
 
@@ -28,14 +29,14 @@ func (f *FixedBase) reader(w *worker, exps []*big.Int) combReader {
 }
 
 // entries returns the table entries that pack p needs for one column; place is the column's index
-// within the given block. The caller must visit each block's columns in descending order, and all
-// packs consecutively within a column. The caller may modify the result, which is valid until the
+// within block. The caller must visit each block's columns in descending order, and request all
+// packs in order before moving to another column. The result may be modified and is valid until the
 // next call.
 func (r *combReader) entries(block, place, p int) []uint64 {
 	w, width := r.w, r.w.e.lookupPacks
 	buffer := r.buffers
-	// If a lookup can fetch entries for later columns, each block needs its own buffer to keep
-	// them. Otherwise all blocks share one buffer, which stays in the CPU cache.
+	// If a lookup can prefetch entries for later columns, each block needs its own buffer.
+	// Otherwise all blocks share one buffer, which stays in the CPU cache.
 	if r.packs%width != 0 {
 		buffer = buffer[block*width*w.size:]
 	}
@@ -46,8 +47,8 @@ func (r *combReader) entries(block, place, p int) []uint64 {
 	return w.pack(buffer, served%width)
 }
 
-// indices returns the table indices for one lookup, which starts at the position that was passed to
-// entries. If the lookup extends past the block's column 0, it is padded by repeating that column.
+// indices returns the table indices for a lookup that starts at pack p of the given column (block,
+// place). A lookup that runs past the block's column 0 is padded by repeating that column.
 func (r *combReader) indices(block, place, p int) []uint64 {
 	c, lanes := r.f.shape, r.w.e.lanes
 	for i := range r.w.e.lookupPacks {

@@ -24,8 +24,8 @@ type context struct {
 	toForm   []uint64 // pack of R² mod m (R³ mod m² for pairs), for converting to Montgomery form
 	one      []uint64 // pack with the Montgomery form of 1 in every lane
 	plainOne []uint64 // pack with the integer 1 in every lane, for converting from Montgomery form
-	// offset keeps intermediate values non-negative in a ring with a square modulus; see pairs.go.
-	// It is nil for other contexts.
+	// offset is a constant that is added to keep intermediate values non-negative; see pairs.go. It
+	// is nil unless residues are stored as pairs.
 	offset []uint64
 	// The remaining fields are used only by a Ring's context, where all lanes share one modulus.
 	oneResidue []uint64 // 1 in Montgomery form, as a single residue
@@ -95,8 +95,8 @@ func (c *context) fillLanes() {
 	}
 }
 
-// mask returns a mask for the bits of a digit. For 64-bit digits the shift gives 0, and so all bits
-// of the mask are set.
+// mask returns a word with the low digitBits bits set. It also works for 64-bit digits, because
+// 1<<64 wraps to 0.
 func (c *context) mask() uint64 { return 1<<c.e.digitBits - 1 }
 
 // setLane stores a number in lane l of pack. words holds the number, least significant word first.

@@ -8,7 +8,7 @@
 // A [Ring] is an odd modulus with precomputed values. A [Vector] holds residues of one ring in the
 // representation that suits the arithmetic best. Residues stay in that representation throughout a
 // computation; [Vector.Append], [Vector.At], [Vector.Ints] and [Vector.Product] convert them back.
-// The operations on vectors are:
+// The main operations on vectors are:
 //
 //   - [Vector.Mul], [Vector.Inverse], [Vector.Exp] and [Vector.ExpSecret] work element by element.
 //   - [Vector.MultiExp] computes many products of powers, E(x)^w · E(y)^u · ..., which are weighted
@@ -60,9 +60,10 @@
 // the number of windows follows from a public bound, and the final subtraction is masked.
 //
 // This holds on all backends, provided that the processor's 64-bit multiplication is constant-time
-// and, for the portable backend, that the compiler adds no branches; see [math/bits]. There is one
-// exception: a [math/big.Int] has no leading zeros, so wherever one is passed in or returned, its
-// length can be observed. Scratch memory is not erased.
+// and, for the portable backend, that the compiler adds no branches; see [math/bits]. However, a
+// [math/big.Int] has no leading zeros, so wherever one is passed in or returned, its length can be
+// observed. Also, [ExpBatch] checks and reduces its bases in variable time. Scratch memory is not
+// erased.
 //
 // The running time of [Vector.MultiExp] depends on its weights, so they must be public unless
 // nobody else can observe the machine. [Vector.Inverse], [Vector.NonUnit], [JacobiBatch] and

@@ -49,8 +49,8 @@ func (r *Ring) ones(n int) *Vector {
 	return v
 }
 
-// step is one step of a sliding-window exponentiation: multiply by base^digit, where digit is odd,
-// then square the given number of times.
+// step is one step of a sliding-window exponentiation: a multiplication by base^digit, where digit
+// is odd, followed by a number of squarings.
 type step struct{ digit, squarings int }
 
 // slide splits e > 0 into odd digits below 2^window, starting at the most significant bit.

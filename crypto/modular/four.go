@@ -6,8 +6,8 @@ import (
 )
 
 // Powers of 4 can be computed with squarings and shifts, without a table. Let D be the engine's
-// digit size in bits, and w a window width with 2·2^w <= D. For an exponent e with K digits in base
-// 2^w, let d_k be the digits of e + D/2·(2^(wK) - 1)/(2^w - 1). Then
+// digitBits, and choose a window width w with 2·2^w <= D. Suppose that the exponent e has K
+// windows, and let d_k be window k of e + D/2·(2^(wK) - 1)/(2^w - 1). Then
 //
 //	e = Σ_{k<K} (d_k - D/2)·2^(wk) + d_K·2^(wK)
 //
@@ -25,19 +25,19 @@ func allFour(bases []*big.Int) bool {
 	return true
 }
 
-// expFour is like exp, but specialized for base 4. Neither branches nor memory addresses depend on
-// the exponents.
+// expFour is like class.exp, but requires that all bases are 4. Neither branches nor memory
+// addresses depend on the exponents.
 func (c *class) expFour(out []*big.Int, element element) {
 	e := c.e
 	window := bits.Len(uint(e.digitBits/2)) - 1
 	digits := ceilDiv(c.expBits, window)
 	one := big.NewInt(1)
-	// Adding offsets = D/2·(2^(wK) - 1)/(2^w - 1) to an exponent adds D/2 to each of its K digits.
-	// See the comment at the top of this file.
+	// Adding offsets to an exponent adds D/2 to each of its K windows. The comment at the top of
+	// this file gives the formula and notation.
 	offsets := new(big.Int).Lsh(one, uint(window*digits))
 	offsets.Sub(offsets, one).Quo(offsets, big.NewInt(1<<window-1)).Mul(offsets, big.NewInt(int64(e.digitBits/2)))
-	// Every shift divides by 4^(D/2), but the top digit has no offset to make up for that. Starting
-	// from 4^(D/2) instead of 1 compensates.
+	// Every shift also divides by 4^(D/2). The offsets cancel this division except in the top
+	// window, so start from 4^(D/2) instead of 1.
 	start := new(big.Int).Lsh(one, uint(e.digitBits))
 	started := func(i int) (base, exp, mod *big.Int) {
 		_, exp, mod = element(i)

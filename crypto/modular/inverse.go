@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// inverseBlock is the maximum number of packs that share one inversion. An inversion costs as much
-// as 10 to 15 multiplications on the portable backend, and more on the others.
+// inverseBlock is the maximum number of packs that share one inversion. An inversion costs the
+// equivalent of 10 to 15 multiplications on the portable backend. The ratio is higher on the other
+// backends.
 const inverseBlock = 128
 
 // NonUnit returns the index of the first residue that is not invertible, or -1 if there is none.

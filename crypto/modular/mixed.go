@@ -89,9 +89,9 @@ func (c *class) exp(out []*big.Int, element element) {
 	})
 }
 
-// each calls power on the class's elements, one pack at a time, and stores the results in out.
-// power must raise each lane of z, which is in Montgomery form, to its exponent in x. packs is the
-// amount of scratch memory that power may use, and expBits is the width of the exponents in x.
+// each exponentiates the class's elements, one pack at a time, and stores the results in out. The
+// callback power must raise each lane of z, in Montgomery form, to its exponent in x. It may use
+// the given number of scratch packs. The exponents in x are expBits bits wide.
 func (c *class) each(
 	out []*big.Int, element element, packs, expBits int, power func(w *worker, z []uint64, x *secrets),
 ) {

@@ -76,7 +76,8 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 		}
 		return i < len(order)
 	}
-	// The chunk iterator is unused, because each lane claims its next segment by calling start.
+	// Ignore the index ranges that spread offers: each lane claims its next segment by calling
+	// start.
 	spread(len(segments), c.e.lanes, func(iter.Seq2[int, int]) {
 		w := c.worker(2)
 		w.runChains(start)
@@ -88,9 +89,8 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 	return parts.join(segments, s.Rows())
 }
 
-// minSegment and maxSegment bound the length limit that Sums.segments chooses. A row with more
-// terms than that limit is split. Shorter segments cost more per term, and longer ones need more
-// scratch memory.
+// Sums.segments splits rows that have too many terms. It chooses the limit between minSegment and
+// maxSegment: shorter segments cost more per term, and longer ones need more scratch memory.
 const (
 	minSegment = 32
 	maxSegment = 2048

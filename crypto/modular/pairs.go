@@ -5,8 +5,8 @@ import "math/big"
 // A residue x modulo a square N² is stored as a pair (a, b) of numbers modulo N such that x·R ≡
 // a+b·N, where R is the Montgomery radix. This is the Montgomery form written in base N (Dorais and
 // Klyve, "A Wieferich prime search up to 6.7·10^15", 2011). Multiplying two pairs takes three
-// multiplications and two reductions of N-sized numbers, whereas full-size residues cost the
-// equivalent of four of each. With s = a·d + b·c:
+// multiplications and two reductions of N-sized numbers. Without pairs, it would cost as much as
+// four multiplications and four reductions. With s = a·d + b·c:
 //
 //	(a + b·N)·(c + d·N) ≡ a·c + (a·d + b·c)·N
 //	a·c + q·N = z·R                                   q is the quotient of the reduction
@@ -72,12 +72,12 @@ func (w *worker) split(z []uint64) {
 }
 
 // join converts the pair in each lane of z from Montgomery form to an ordinary number below N².
-// After Montgomery reduction, the first half of the pair is at most N and the second at most N+2,
-// so subtracting N at most once fully reduces each.
+// Montgomery reduction leaves a pair (a, b) with a <= N and b <= N+2, so each half needs one
+// conditional subtraction of N.
 func (w *worker) join(z []uint64) {
 	s, n := &w.e.steps, len(z)/2
 	t, sum, work := s.memory(&w.ops)
-	// load sets the accumulator t to x + above·R.
+	// load sets t = x + above·R.
 	load := func(t, x, above []uint64) {
 		copy(work, x)
 		clear(work[n : 2*n])
@@ -87,8 +87,8 @@ func (w *worker) join(z []uint64) {
 	load(t, z[:n], nil)
 	s.reduce(z[:n], t, &w.ops)
 	over := w.subtractModulus(z[:n])
-	// In lanes where N was subtracted from the first half, the second half must grow by 1. Add R
-	// here, because the reduction divides by R.
+	// Subtracting N from a pair's first half requires adding 1 to its second half. Add R instead of
+	// 1, because the reduction divides by R.
 	load(sum, z[n:], over[:w.e.lanes])
 	s.subtract(sum, t[:n], w.ops.offset, 0)
 	s.reduce(z[n:], sum, &w.ops)

@@ -2,7 +2,7 @@ package modular
 
 import "math/big"
 
-// productBlock is the number of packs that one step of Product multiplies together.
+// productBlock is the number of packs that productOfBlocks multiplies into one residue.
 const productBlock = 32
 
 // Mul returns the element-wise product. It panics unless both vectors have the same length and
@@ -29,8 +29,8 @@ func (v *Vector) scaled(factor *Vector) *Vector {
 	return v.Mul(factor.Select(make([]int, v.n)))
 }
 
-// Product returns the product of all residues, reduced to [0, m), or 1 if v is empty. It runs in
-// constant time.
+// Product returns the product of all residues, reduced to [0, m), or 1 if v is empty. It is
+// constant-time, except that the length of the result can be observed.
 func (v *Vector) Product() *big.Int {
 	for v.n > 1 {
 		v = v.productOfBlocks(v.ring)

@@ -15,8 +15,7 @@ type Ring struct {
 	width   int
 	context *context
 	// root is the ring modulo N if m = N², and nil otherwise. A residue modulo N² is stored as two
-	// numbers (see pairs.go), the first of which can be used directly as a residue of this smaller
-	// ring.
+	// numbers (see pairs.go). The first number can be used directly as a residue of root.
 	root *Ring
 }
 

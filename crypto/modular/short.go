@@ -5,9 +5,10 @@ import (
 	"math/bits"
 )
 
-// Modulo N², an invertible residue stored as the pair (a, b) (see pairs.go) factors as a·(1 + c·N),
-// where c = b/a mod N. Multiplying by the half-length ("short") number a takes two products instead
-// of a full pair's three, and the factors 1 + c·N are multiplied by summing their values of c:
+// Modulo N², an invertible residue stored as the pair (a, b) factors as a·(1 + c·N), where c = b/a
+// mod N; see pairs.go. Multiplying by the half-length ("short") number a takes two N-sized
+// multiplications instead of three. To multiply the factors 1 + c·N, it is enough to add their
+// coefficients c:
 //
 //	∏ a·(1 + c·N) ≡ (∏ a)·(1 + N·Σc)
 //
@@ -15,10 +16,9 @@ import (
 // entry stores a in its first half and -c·R² mod N in its second. The value is negated so that the
 // sum can be accumulated with steps.subtract. One reduction then gives Σc in Montgomery form.
 
-// shorten converts the entries of a FixedBase table with dimensions c to the short form described
-// above, in place, and reports whether it did. It leaves them unchanged if the modulus is not a
-// square N², if an entry is not invertible, or if N is too small for the sum from addShort to be
-// reduced.
+// shorten converts the entries of a FixedBase table to short form in place, and reports whether it
+// did. c holds the table's dimensions. The entries stay unchanged if the modulus is not a square
+// N², if an entry is not invertible, or if N is so small that addShort's sum could not be reduced.
 func shorten(entries *Vector, c comb) bool {
 	root := entries.ring.root
 	if root == nil || root.m.BitLen() < c.depth+bits.Len(uint(c.blocks))+3 {
@@ -54,9 +54,8 @@ func (w *worker) mulShort(z, entry []uint64) {
 // lazySums is the maximum number of table entries that addShort sums before it propagates carries.
 const lazySums = 32
 
-// addShort adds the coefficient c of a short table entry, a·(1 + c·N), to total. For block 0 it
-// first doubles total: the caller squares its running product before that block, and squaring 1 +
-// c·N doubles c.
+// addShort adds c to total, where entry represents a·(1+c·N). For block 0 it first doubles total,
+// because the caller squares its running product before that block and (1+c·N)² ≡ 1+2c·N.
 func (w *worker) addShort(total, entry []uint64, block int) {
 	s, shift := &w.e.steps, uint64(0)
 	if block%lazySums == 0 {
@@ -77,8 +76,8 @@ func (w *worker) mulTotal(z, total, factor []uint64) {
 	_, _, work := s.memory(&w.ops)
 	s.carry(factor, total)
 	s.load(total, factor)
-	// Build the pair for 1 + N·Σc, which is w.one with Σc added to its second half. The reduction
-	// divides by R, so that half, w.one[n:], is first multiplied by w.one[:n] = R mod N.
+	// The pair for 1 + N·Σc is w.one with Σc added to its second half, w.one[n:]. Multiply
+	// w.one[n:] by w.one[:n] = R mod N first, because the reduction divides by R.
 	s.add(total, w.one[:n], w.one[n:], work)
 	s.reduce(factor[n:], total, &w.ops)
 	copy(factor, w.one[:n])

@@ -63,7 +63,7 @@ func (v *Vector) Append(dst []byte) []byte {
 }
 
 // convert converts the residues out of Montgomery form, one pack at a time, and calls visit for
-// each index i with the result in lane l of z.
+// each residue. During the call, lane l of z holds residue i.
 func (v *Vector) convert(visit func(w *worker, z []uint64, l, i int)) {
 	v.ring.context.eachPack(v.n, cheapPacks, 1, func(w *worker, from, to int) {
 		z := w.take(1)

@@ -85,8 +85,8 @@ func (k *adxKernel) label(name string) string { return k.name + "_" + name }
 func (k *adxKernel) ref(name string) LabelRef { return LabelRef(k.label(name)) }
 
 // adxProduct describes a multiply-accumulate: the words of source are multiplied by DX and added to
-// the registers in window, and the carry word is written to the register top. That register may be
-// window[0], whose sum is complete after the first multiplication.
+// the registers in window. The carry word is written to top. Because window[0] is complete after
+// the first multiplication, its register may be reused as top.
 type adxProduct struct {
 	window []Register
 	source func(int) Mem
@@ -119,17 +119,17 @@ func (k *adxKernel) add(p adxProduct) {
 	ADOXQ(k.zero, p.top)
 }
 
-// step emits code that multiplies the eight digits at SI by the digit in DX. It adds the product
-// and word i at CX to the registers w, and stores the lowest word of the sum back in word i. If
-// next is not nil, it is loaded into DX.
+// step emits code that multiplies the eight digits at SI by DX and adds the product to the
+// registers in w. The code also adds the memory word CX[i], and replaces that word with the lowest
+// word of the sum. If next is not nil, it is loaded into DX.
 func (k *adxKernel) step(w []Register, i int, next Op) {
 	XORQ(RAX, RAX)
 	ADOXQ(adxWord(RCX, i), w[0])
 	k.add(adxProduct{window: w, source: adxWords(RSI), top: w[0], store: adxWord(RCX, i), next: next})
 }
 
-// steps emits loops that run one step for each digit from the address in DI up to k.end. The
-// running sum is held in the registers adxWindow(first).
+// steps emits loops that run the code of k.step for each digit between the addresses DI and k.end.
+// The registers adxWindow(first) hold the running sum.
 func (k *adxKernel) steps(first int) {
 	JMP(k.ref("more8"))
 	adxAlign()
@@ -225,9 +225,9 @@ func (k *adxKernel) initLoopBounds() {
 	MOVQ(RDI, k.start)
 }
 
-// loopDigits emits two loops over the digits from the address in pointer up to k.end. The first is
-// unrolled by the given factor, and the second handles the remaining digits one at a time. do(n)
-// must emit a loop body for n digits.
+// loopDigits emits two loops that together advance pointer to k.end. The first handles unroll
+// digits per iteration, and the second handles the rest one at a time. do(n) must emit a loop body
+// for n digits.
 func (k *adxKernel) loopDigits(pointer Register, unroll int, do func(digits int)) {
 	MOVQ(k.bytes, RDX)
 	ANDQ(I8(-8*unroll), RDX)

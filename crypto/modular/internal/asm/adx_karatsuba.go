@@ -118,8 +118,8 @@ func joinADX() {
 		adxAdvance(adxGroup, RCX, RSI, RDI)
 	})
 
-	// Add the carries out of quarter b to quarter c, then add the carries out of c and the sign
-	// extension of ±p to d. Carries are saved as masks (0 or -1), so subtracting a mask adds its
+	// Propagate the carries from quarter b to c, and then from c to d. Quarter d also receives the
+	// sign extension of ±p. Carries are saved as masks (0 or -1), so subtracting a mask adds its
 	// carry.
 	total := func(names ...string) {
 		for _, name := range names {
@@ -137,9 +137,9 @@ func joinADX() {
 	RET()
 }
 
-// adxPropagate emits code that adds the signed value in R8 to the multi-word number at CX. The
-// register argument holds that number's length in bytes. The code leaves CX just past the number
-// and the carry in R9, as 0 or -1. It overwrites AX, R8, R10 and R11.
+// adxPropagate emits code that adds the signed value in R8 to the multi-word number at CX, whose
+// length is given by the bytes register. Afterwards CX points just past the number, and R9 holds
+// the carry as 0 or -1. The code overwrites AX, R8, R10 and R11.
 func adxPropagate(label string, bytes Register) {
 	LEAQ(Mem{Base: RCX, Index: bytes, Scale: 1}, R11)
 	MOVQ(R8, R10)
