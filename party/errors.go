@@ -22,8 +22,8 @@ var ErrSplit = errors.New("split view: the parties have different transcripts of
 // members are not told.
 var ErrInput = errors.New("this party has already published different records, based on other input or terms")
 
-// ErrMissing indicates that a part or page to which a member's head refers is missing from the log
-// or has different content. Either the log lost the record, or the member never wrote it.
+// ErrMissing indicates that a head refers to a part or page that is missing from the log or has
+// different content. Either the log lost the record, or the head's sender never wrote it.
 var ErrMissing = errors.New("the log does not hold what was signed")
 
 // ErrDeadline indicates that the session's deadline has passed. Its text is a fragment that the
@@ -83,8 +83,8 @@ func (f *Fault) Error() string { return f.Err.Error() }
 
 func (f *Fault) Unwrap() error { return f.Err }
 
-// Refusal is an error with which a party ends the session without disclosing the details to the
-// other members.
+// Refusal is the error reported when this party refuses to continue. It ends the session without
+// disclosing the details to the other members.
 type Refusal struct {
 	Reason string // explanation published to the other members
 	Err    error  // full error, shown to this party's operator
@@ -107,9 +107,9 @@ func (m *Machine) roundError(err error) error {
 	return m.blame(Message{From: fault.Member, To: to}, fault.Err)
 }
 
-// blame attributes err to the sender of message, normally as a [Blame]. If the sender is this
-// party, its input must have changed, so the result wraps [ErrInput]. A manifest disagreement with
-// another member is nobody's fault and is returned unchanged.
+// blame attributes err to the sender of message, normally as a [Blame]. If the message is this
+// party's own, blame assumes that the party's input has changed and wraps [ErrInput] instead. A
+// manifest disagreement with another member is nobody's fault and is returned unchanged.
 func (m *Machine) blame(message Message, err error) error {
 	if message.From == m.self {
 		return fmt.Errorf("%w: %w", ErrInput, err)
@@ -118,7 +118,8 @@ func (m *Machine) blame(message Message, err error) error {
 		return err
 	}
 	if errors.Is(err, schema.ErrUntrusted) {
-		err = errors.New(err.Error()) // drop ErrUntrusted: signed data must not be ignored
+		// Remove ErrUntrusted from the chain, or the caller would ignore a signed violation.
+		err = errors.New(err.Error())
 	}
 	return &Blame{
 		Party:   m.session.Roster.Member(message.From).Name,

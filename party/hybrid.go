@@ -33,7 +33,7 @@ type sealKeys struct {
 	next    Round
 }
 
-// plan builds the plan for either key exchange round. Both belong to the same phase as r.next.
+// plan builds the plan for a key exchange round. It takes the phase from r.next.
 func (r *sealKeys) plan(name string, about About, messages []Message) Plan {
 	next := r.next.Plan()
 	return Plan{Name: name, About: about, Messages: messages, Phase: next.Phase, Search: true, Rest: next.Rest}
@@ -75,9 +75,9 @@ func (r *sealKeys) Next(in Inbox) (Round, error) { return &sealSecrets{r, in.Bro
 
 // sealSecrets is the round in which every member encapsulates a secret to every member.
 //
-// Encapsulation is the only use of system randomness in a round. A party first sends all its
-// secrets and ciphertexts to itself, so that a restart, a second instance or a replay can recover
-// them from the log.
+// Encapsulation uses system randomness, so its output cannot be recomputed. A party therefore first
+// saves its secrets and ciphertexts in a message to itself. A restarted party, a second instance or
+// a replay recovers them from the log.
 type sealSecrets struct {
 	*sealKeys
 	keys [][]byte // encapsulation keys, by roster index

@@ -6,9 +6,8 @@ import (
 	"riskprop/schema"
 )
 
-// SignNote signs head and returns its record. It is for notes, which are statements made outside
-// any running session. It sets the head's transcript to the initial transcript for slot's session
-// ID.
+// SignNote signs head as a note and returns the record. A note is a statement made outside any
+// running session. SignNote sets head.Transcript to the initial transcript for slot.Session.
 func (id *Identity) SignNote(roster *schema.Roster, slot schema.Slot, head schema.Head) ([]byte, error) {
 	self, ok := roster.Index(id.name)
 	if !ok || roster.Member(self) != id.Public() {

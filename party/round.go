@@ -26,18 +26,18 @@ type Round interface {
 // messages until the round ends. Its contents are valid only once all parts have arrived, when it
 // is passed to [Round.Next] in the [Inbox].
 type Collector interface {
-	// Add receives consecutive elements of message, starting at index first and within the planned
-	// bounds. An element may be delivered more than once, with different values if the sender
-	// misbehaves; the last value wins. An error is blamed on the sender.
+	// Add receives consecutive elements of message, starting at index first. The indices are below
+	// message.Max. An element may be delivered more than once, and a misbehaving sender may give it
+	// different values. The last value wins. An error is blamed on the sender.
 	Add(message Message, first int, data []byte) error
 }
 
-// Releaser is a Round with data that only Send needs.
+// Releaser is a Round that can free memory once this party has sent its messages.
 type Releaser interface {
 	Round
-	// Release returns the round without the data that only Send needs. The machine calls it once
-	// this party's head is on the log. After that, Send is called only by [Machine.VerifyOwn],
-	// which is meant for round 0.
+	// Release returns the round without the data that only Send needs. The machine calls Release
+	// once this party's head is on the log. It does not call Send afterwards, except from
+	// [Machine.VerifyOwn] in round 0.
 	Release() Round
 }
 
@@ -51,11 +51,10 @@ type Plan struct {
 	// messages bypass Round.Verify. An auditor ignores Collect.
 	Collect func() Collector
 
-	// Majority indicates that, from this round on, the session can continue without some members as
-	// long as a majority of the roster remains. Votes decide who is omitted. Such a round has no
-	// collector, and should contain only broadcasts and messages from a member to itself. An
-	// invalid private message would end the session for its recipient, and no other member could
-	// see why.
+	// Majority indicates that the round needs only a majority of the roster. Votes decide who is
+	// omitted. Such a round has no collector. It should not contain private messages between
+	// members, because an invalid one would end the session for its recipient, and no other member
+	// could see why.
 	Majority bool
 
 	// Protocol is the session's protocol version; 0 means schema.Protocol. It is read only from the
@@ -63,11 +62,12 @@ type Plan struct {
 	Protocol uint8
 
 	// The following fields describe the session's progress, mainly for reports and measurements.
-	// Package riskprop also relies on Phase to detect the first round that sends scores.
+	// Packages riskprop, session and audit also rely on Phase to detect the first round that sends
+	// scores.
 	About   About
 	Phase   string   // name of the protocol phase that contains the round
 	Attempt int      // number of attempts so far to find a modulus; 0 outside key generation
-	Search  bool     // whether an unknown number of rounds may precede those listed in Rest
+	Search  bool     // whether an unknown number of rounds may come between this one and Rest
 	Rest    []string // names of the rounds that follow, if all goes well
 
 	hybrid bool // whether the party's keys change after this round; see Hybrid
@@ -75,7 +75,7 @@ type Plan struct {
 
 // About describes a kind of round in plain words. The text may change between releases.
 type About struct {
-	Summary string // short label for the data sent; consecutive rounds with equal labels are shown as one
+	Summary string // short label for the data sent; reports merge consecutive rounds with the same label
 	Purpose string // what the round does, in a sentence
 
 	// Public, Sealed and Own describe the contents of broadcasts, messages to other members and a
@@ -118,9 +118,9 @@ type Message struct {
 	// of the party could not reproduce. The copy on the log takes precedence and is returned by
 	// [Secrets.Restored].
 	Fresh bool
-	// Pinned marks a message whose first part holds a setting that could change across a restart.
-	// As with Fresh, a copy of that part on the log takes precedence. The other parts do not depend
-	// on the setting and are written concurrently.
+	// Pinned marks a message whose first part holds a configuration value that could change across
+	// a restart. As with Fresh, a copy of that part on the log takes precedence. The remaining
+	// parts do not depend on the value, so they can be written in parallel.
 	Pinned bool
 	// Whole makes the message bypass the round's [Collector], so that it is verified and delivered
 	// in the [Inbox]. If round 0 has a collector, set Whole on a party's message to itself: the
@@ -146,7 +146,7 @@ type Inbox struct {
 	// Lost is the set of members that have no head in this round and were dropped during it because
 	// of [ErrSplit]. The log may have lost their heads.
 	Lost      Set
-	Left      []error   // why members left, such as a [Blame], an [Aborted] or an error wrapping [ErrSplit]
+	Left      []error   // one error per member that has left, such as a [Blame], an [Aborted] or [ErrSplit]
 	Broadcast [][]byte  // messages to all
 	Private   [][]byte  // messages to this party, its own included
 	Collected Collector // the plan's collector; if set, Broadcast and Private hold only messages marked Whole

@@ -14,9 +14,9 @@ import (
 //
 // Random streams are derived from the root key in [SessionKeys], the round number and the
 // transcript. From round 1 on, they also depend on the party's message to itself in round 0. A
-// restarted party therefore draws the same values, while a different input, transcript or fresh
-// randomness gives unrelated ones. No random value is reused for a different message unless the log
-// is rolled back mid-session.
+// restarted party therefore draws the same values. If its input, the transcript or that message
+// differs, it draws unrelated values. No random value is reused for a different message unless the
+// log is rolled back mid-session.
 type Secrets struct {
 	self       int
 	transcript [32]byte
@@ -42,8 +42,8 @@ func (s *Secrets) Stream(label string) io.Reader {
 }
 
 // SessionStream is like [Secrets.Stream], but the stream does not depend on the round number or
-// transcript. After round 0 and any [Hybrid] rounds, which change the party's keys, a label gives
-// the same stream for the rest of the session.
+// transcript. The stream for a label changes only when the party's keys do: after round 0 and after
+// a [Hybrid] key exchange.
 func (s *Secrets) SessionStream(label string) io.Reader {
 	return sample.Stream(seal.Derive(s.keys.root[:], "riskprop/v1 session stream "+label))
 }

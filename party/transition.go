@@ -6,8 +6,9 @@ import (
 	"riskprop/schema"
 )
 
-// proceed closes the round if all awaited heads have arrived or, in a round decided by votes, if a
-// majority agrees on which members to omit. It then tries to start the next round.
+// proceed closes the round if possible, and then tries to start the next one. An ordinary round
+// closes when all awaited heads have arrived. A round decided by votes closes when a majority
+// agrees on which members to omit.
 func (m *Machine) proceed() error {
 	if m.Done() {
 		return nil
@@ -45,7 +46,7 @@ func (m *Machine) nextRound() error {
 // transition is the result of completing a round: the next round, or an error.
 type transition struct {
 	omitted    Set // members the caller asked to omit (cache key)
-	numReasons int // len(Machine.reasons) when computed (cache key)
+	numReasons int // length of Machine.reasons when the transition was computed (cache key)
 	absent     Set // members in omitted, plus the senders of invalid broadcasts
 	reasons    []error
 	keys       SessionKeys
@@ -85,7 +86,8 @@ func (m *Machine) advance(next *transition) {
 	m.enter(next.round, transcript)
 }
 
-// enter resets the per-round state for round. The transcript covers all earlier rounds.
+// enter starts the given round and resets the per-round state. The transcript argument is the hash
+// chain over all earlier rounds.
 func (m *Machine) enter(round Round, transcript [32]byte) {
 	members := m.session.Roster.Len()
 	m.current = current{round: round, plan: round.Plan(), unfetched: make(map[schema.Slot]int)}

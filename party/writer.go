@@ -14,7 +14,7 @@ import (
 type writer struct {
 	machine *Machine
 	yield   func(Effect, error) bool
-	pending []pendingMessage // indexed by recipient, with a final entry for the broadcast
+	pending []pendingMessage // unfinished messages, by recipient; the last entry is the broadcast
 	batch   []outgoingPart   // parts waiting to be sealed by flush
 	refs    []schema.Ref     // sizes and digests of the parts flushed so far
 
@@ -54,8 +54,8 @@ func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
 func (m Message) firstWins(part int) bool { return m.Fresh || (m.Pinned && part == 0) }
 
 // lookup yields Lookup effects for sealed parts this party may already have written. The caller
-// handles each effect by calling Restore. As soon as a part is not restored, lookup moves to the
-// next message. It returns false if the caller stops iterating.
+// handles each effect by calling Restore. If a part cannot be restored, lookup skips the rest of
+// that message. It returns false if the caller stops iterating.
 //
 // Broadcasts are not looked up: without a head, nothing proves who wrote them. If onlyFirstWins is
 // set, lookup covers only parts that cannot be recomputed.
@@ -186,9 +186,9 @@ func (w *writer) end(message Message) bool {
 	return true
 }
 
-// writePart adds a part to the batch and flushes the batch when it is full. So that batching adds
-// little delay, a batch holds no more than a sixteenth of the number of parts already flushed, but
-// at least one part. It returns false if the caller stops iterating.
+// writePart adds a part to the batch and flushes the batch when it is full. Batches start small to
+// keep the delay low: the batch size is one sixteenth of the number of parts already flushed,
+// clamped between 1 and maxBatch. writePart returns false if the caller stops iterating.
 func (w *writer) writePart(message Message, data []byte) bool {
 	pending := w.pendingTo(message.To)
 	to := recipient(w.machine.session.Roster, message.To)

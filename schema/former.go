@@ -1,8 +1,8 @@
 package schema
 
-// OpenAny is like [Open] for a log that has been used with several rosters. It prefers a roster
-// under which a head is fully valid. If some roster verifies the signature but none accepts the
-// contents, OpenAny may return a head with only Protocol set, as Open does.
+// OpenAny is like [Open], but tries each of rosters until one accepts both the signature and the
+// contents. It is for logs whose roster has changed. If some roster verifies the signature but none
+// accepts the contents, OpenAny may return a head with only Protocol set, as Open does.
 func OpenAny(subject string, raw []byte, rosters []*Roster) (Event, error) {
 	var best Event
 	failure := untrusted("no roster verifies the record")

@@ -24,12 +24,13 @@ const (
 	maxSoftware = 64        // maximum length of Head.Software in bytes
 )
 
-// PerPage is the number of parts that a party lists in every page. The head lists the rest, at most
-// as many. A list of this length fits in MaxHead bytes even with the longest recipient names.
+// PerPage is the number of parts that a party lists in each page, and the most that it lists in a
+// head. A list of this length fits in MaxHead bytes even with the longest recipient names.
 const PerPage = 750
 
 // Protocol is the protocol version of sessions with a version 1 manifest; see also [Protocol5].
-// Every head starts with its protocol version, so that a mismatch is detected first.
+// Every head record starts with its protocol version, so a reader can detect a mismatch without
+// understanding the payload.
 const Protocol = 4
 
 // Kind is the kind of a head.
@@ -39,8 +40,8 @@ type Kind uint8
 const (
 	Regular Kind = iota // ends the sender's contribution to the round, or aborts the session
 	Vote                // proposes to complete the round without the listed members
-	Page                // precedes a head and lists parts that do not fit in it
-	Noted               // holds a [Note] or a [MonthEvent]; from protocol 6 on
+	Page                // lists parts that do not fit in the head that follows
+	Noted               // holds a [Note] or a [MonthEvent] (protocol 6 and later)
 )
 
 // Head is the signed record that ends a member's turn in a round. It lists all parts the member
@@ -52,18 +53,18 @@ type Head struct {
 	Kind       Kind
 	Before     [32]byte // SHA-256 of the preceding page's record; zero if there is none
 	First      uint32   // part number of Parts[0] within its message
-	Parts      []Ref    // sorted by recipient, then by part number
-	Abort      *Abort   // set if the member aborts the session instead of taking part in the round
+	Parts      []Ref    // the sender's parts, sorted by recipient and then by part number
+	Abort      *Abort   // why the sender aborts the session; nil if it does not
 	Software   string   // sender's self-reported program version; at most 64 bytes
 	Absent     []string `msgpack:"-"` // members that a vote proposes to omit, in roster order
-	// Protocol is the head's protocol version; 0 means the constant [Protocol]. It is the only
-	// field set if [Open] returns a head that it could not decode or validate.
+	// Protocol is the head's protocol version; 0 means the constant [Protocol]. When [Open] returns
+	// a head that it could not decode or validate, all other fields are zero.
 	Protocol uint8 `msgpack:"-"`
 	// Note is the content of a head of kind Noted. Before protocol 6, notes are sent as aborts, and
 	// [Open] parses Note from the abort's reason.
 	Note *Note `msgpack:"-"`
 
-	Month *MonthEvent `msgpack:"-"` // set instead of Note if a Noted head carries a month event
+	Month *MonthEvent `msgpack:"-"` // month event that a Noted head carries instead of a Note, or nil
 }
 
 // head6 is the protocol 6 wire format of heads other than votes and month events.
@@ -107,14 +108,14 @@ type Event struct {
 	Slot   Slot
 	Raw    []byte
 	Sender int   // the sender's index in the roster
-	Head   *Head // nil for a part
+	Head   *Head // the decoded head, or nil if the record is a part
 }
 
 // Open checks a record from the log and returns it as an Event. All errors wrap [ErrUntrusted].
 //
-// For a head, Open verifies the signature and validates the contents. Invalid contents are an error
-// only in protocol 4. A correctly signed head of another version that is invalid or unsupported is
-// returned with only Protocol set.
+// For a head, Open verifies the signature and validates the contents. It rejects protocol 0, and
+// invalid contents in protocol 4. For other versions, if the contents are invalid or the version is
+// unsupported, Open returns a head with only Protocol set.
 //
 // For a part, Open checks only the subject and the size. Use [Ref.Verify] to compare the part with
 // its sender's head.
@@ -155,9 +156,9 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	case signed.Protocol == Protocol && err != nil:
 		return Event{}, err
 	case err != nil || !Speaks(int(signed.Protocol)):
-		// Return an empty head, because an error would make callers ignore the record. Older
-		// programs that support only protocol 4 cannot validate this head and act on its version
-		// alone, so newer programs in the same session must act on it too.
+		// Return an empty head, because an error would make callers ignore the record. A program
+		// that supports only protocol 4 cannot validate this head, and treats it as a version
+		// mismatch. Newer programs in the same session must do the same.
 		head = Head{Protocol: signed.Protocol}
 	case !ProtocolFeatures(signed.Protocol).TypedHeads && head.Abort != nil:
 		head.parseLegacyAbort()
@@ -317,8 +318,8 @@ func (h *Head) For(to string) []Ref {
 	return h.Parts[first : first+count]
 }
 
-// Follows checks that h.Parts continues where pages.Parts ends. The pages argument holds the
-// combined part list of all preceding pages. An error means that the sender violated the protocol.
+// Follows checks that h.Parts continues pages.Parts, the combined part list of the pages before h.
+// An error means that the sender violated the protocol.
 func (h *Head) Follows(pages *Head) error {
 	if len(h.Parts) == 0 {
 		return nil
