@@ -62,8 +62,8 @@ type logOutcome struct {
 	Result  string   `json:"result"`
 	Month   string   `json:"month,omitempty"`   // retained month that prevents the log's deletion
 	Awaited []string `json:"awaited,omitempty"` // current members that have not yet consented to deletion
-	Left    []string `json:"left,omitempty"`    // former members that gave no consent; it is not required
-	Open    []string `json:"open,omitempty"`    // months that may get more runs after the auditor saves the heads
+	Left    []string `json:"left,omitempty"`    // former members whose consent is missing but not required
+	Open    []string `json:"open,omitempty"`    // unfinished months, for which the auditor must save heads again
 	Heads   string   `json:"heads,omitempty"`   // path of the saved heads file
 	Bytes   int64    `json:"bytes,omitempty"`   // size of the log on each replica
 	Backups []string `json:"backups,omitempty"`
@@ -88,9 +88,9 @@ type forgetter struct {
 	result forgetReport
 }
 
-// Run deletes a bank's files for old months and releases the logs of those months, that is,
-// consents to their deletion. Run as the operator, it deletes the released logs. Run as the
-// auditor, it only saves the logs' heads.
+// Run acts according to the party's role. A bank deletes its files for old months and releases
+// those months' logs, that is, consents to their deletion. The operator deletes the released logs.
+// The auditor saves the logs' heads and deletes nothing.
 func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	s, err := loadSite(u, logger, o.Config)
 	if err != nil {
@@ -172,8 +172,8 @@ func (f *forgetter) run(ctx context.Context) error {
 	return f.releaseLogs(ctx)
 }
 
-// warnOfExceptions warns of --except months that may be mistyped or are not on hold, and of
-// previously kept months that this invocation would delete.
+// warnOfExceptions warns if an --except month looks mistyped or is not on hold. It also warns if
+// this invocation would delete a month that an earlier one kept.
 func (f *forgetter) warnOfExceptions() {
 	for _, month := range f.months.Except {
 		if month >= f.months.Before {
@@ -213,9 +213,9 @@ func (s *site) isMember(name string) bool {
 	return members != nil && slices.Contains(members.Roster().Names(), name)
 }
 
-// candidates returns the logs that may be deleted: they start before the --before month, and all
-// their months are being forgotten or have moved to other logs. Any other log that starts that
-// early is reported as kept.
+// candidates returns the logs that may be deleted. It considers logs that start earlier than
+// --before. Such a log qualifies if it was replaced or all its months are being forgotten;
+// otherwise it is reported as kept.
 func (f *forgetter) candidates() (logs []config.Log) {
 	for _, log := range f.party.Logs(time.Now()) {
 		switch kept := f.months.FirstKept(log.Months); {
@@ -232,8 +232,8 @@ func (f *forgetter) candidates() (logs []config.Log) {
 	return logs
 }
 
-// eachLog calls step for each log and reports the outcome, unless its Result is empty. If one log
-// fails, it continues with the rest.
+// eachLog calls step for each log, continuing after failures. It reports each outcome that has a
+// non-empty Result.
 func (f *forgetter) eachLog(ctx context.Context, logs []config.Log, step func(config.Log, *logOutcome) error) error {
 	var errs []error
 	for _, log := range logs {

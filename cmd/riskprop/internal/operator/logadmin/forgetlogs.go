@@ -116,8 +116,9 @@ func (f *forgetter) stillMembers(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !f.isMember(name) })
 }
 
-// saveIfReleased saves log's heads if all of its banks that are still members have consented to its
-// deletion. If a consent is missing or a month must be kept, it sets outcome.Result instead.
+// saveIfReleased saves log's heads if its members have consented to its deletion. Former members
+// need not consent, but at least one bank must. If a current member's consent is missing or a month
+// must be kept, it sets outcome.Result instead.
 func (f *forgetter) saveIfReleased(ctx context.Context, log config.Log, stored jet.Stored, outcome *logOutcome) error {
 	members := slices.DeleteFunc(slices.Clone(log.Members), func(name string) bool {
 		return !slices.Contains(stored.Members, name)

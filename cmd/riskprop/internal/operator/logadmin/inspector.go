@@ -27,11 +27,13 @@ const (
 // signed heads are intact. It expects the common stream first, then each member's heads and parts.
 // Verifying sessions is left to an audit.
 type inspector struct {
-	ui             *ui.UI
-	log            string
-	report         *report               // receives stream sizes and problems
-	rosters        []*schema.Roster      // rosters of the current and earlier consortia
-	common         map[string][32]byte   // hashes of common-stream heads not yet seen in a member's stream, by subject
+	ui      *ui.UI
+	log     string
+	report  *report          // receives stream sizes and problems
+	rosters []*schema.Roster // rosters of the current and earlier consortia
+	// common maps subjects to the hashes of heads in the common stream. An entry is removed when
+	// the head is found in its member's stream.
+	common         map[string][32]byte
 	order          *headorder.Order      // checks the common stream's causal order
 	taken          time.Time             // when the common stream was read, by the server's clock
 	listed         map[string]schema.Ref // parts listed by the current member's heads but not yet seen
@@ -49,8 +51,10 @@ type inspector struct {
 	disordered bool // the common stream violates causal order
 
 	writers   map[string]bool   // members whose streams have heads
-	witnesses map[string]string // by member, the subject of a head that proves the member took part
-	lastRound map[string]int    // current member's last non-abort round in each key-generating session
+	witnesses map[string]string // maps a member to the subject of a head that proves it took part
+	// lastRound maps each session that generates a key to the current member's latest round,
+	// ignoring aborts.
+	lastRound map[string]int
 }
 
 func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
@@ -66,7 +70,7 @@ func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
 	}
 }
 
-// problem counts a problem and reports it, up to maxProblems.
+// problem counts a problem. The first maxProblems problems are also reported.
 func (x *inspector) problem(format string, args ...any) {
 	x.problems++
 	if x.problems <= maxProblems {
@@ -208,17 +212,17 @@ func (x *inspector) checkHead(r bus.Record) {
 	}
 	for slot, ref := range event.Listed() {
 		x.listed[slot.Subject()] = ref
-		// Round 0 completes only when every member has written a head, so a part of a later round
-		// proves that its recipient wrote one. Skip heads newer than the snapshot of the common
-		// stream.
+		// Round 0 completes only when every member has written a head. So if a later round has a
+		// part for ref.To, that member must have written a head. Ignore heads written after the
+		// common stream was read.
 		if ref.To != schema.All && slot.Round > 0 && (there || r.Time.Before(x.taken)) {
 			x.witnesses[ref.To] = r.Subject
 		}
 	}
 }
 
-// completeHeads warns about member's unverifiable heads. They are not damage: a member can write
-// anything under its own name, and readers ignore invalid records.
+// completeHeads warns if any of the member's heads failed verification. Such heads are not damage:
+// a member can write anything under its own name, and readers ignore invalid records.
 func (x *inspector) completeHeads(member string) {
 	if x.unverified > 0 && !x.quiet {
 		x.ignored += x.unverified
@@ -242,9 +246,9 @@ func (x *inspector) checkPart(r bus.Record) {
 	}
 }
 
-// lostParts reports the parts that member's heads list but that were not found. In a session that
-// generates a key, the broadcast of member's latest round may be absent: a sender can withhold it
-// until all heads arrive, and the session may end before then.
+// lostParts reports missing parts that the member's heads list. In a session that generates a key,
+// it allows the broadcast of the member's latest round to be missing. A sender can withhold that
+// broadcast until all heads arrive, and the session may end first.
 func (x *inspector) lostParts(member string) {
 	for subject, ref := range x.listed {
 		slot, _ := schema.ParseSubject(subject) // cannot fail: subject came from Slot.Subject

@@ -20,8 +20,8 @@ const (
 	// minPause and maxPause bound the time between two passes of a keeper.
 	minPause = time.Second
 	maxPause = time.Minute
-	// restRatio limits how often new heads trigger keeper.pass. The keeper first waits restRatio
-	// times as long as it took to compute the last plan.
+	// restRatio limits how often new heads trigger keeper.pass. If the last plan took time d to
+	// compute, new heads are not acted on for restRatio·d, up to maxPause.
 	restRatio = 20
 )
 
@@ -32,12 +32,12 @@ type keeper struct {
 	watcher *watcher
 
 	latest      atomic.Pointer[[]logspec.Log]
-	hasNewHeads atomic.Bool // a log of past months has new heads, so its last run may have ended
+	hasNewHeads atomic.Bool // set when a past log gets new heads, which may mean that its last run has ended
 	rest        time.Duration
 
 	applied   map[string]string // last successfully applied planKey, by log name
 	followers map[string]follower
-	claimed   *jet.Owner // consortium identity with which site.handle was last opened
+	claimed   *jet.Owner // value of site.owner when site.handle was last opened
 }
 
 // follower is a running jet.Watch.
@@ -143,7 +143,8 @@ func (k *keeper) pass(ctx context.Context) error {
 	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return (restoring && log.Past) || !k.needsUpdate(log) })
 	k.report = report{Log: k.party.Log}
 	return errors.Join(retired, k.each(ctx, inApplyOrder(logs), func(s *site, log logspec.Log) error {
-		// If no log exists yet, warn about possible data loss once, for the current log.
+		// If the servers have no logs, data may have been lost. Warn about this for the current
+		// log.
 		log.MaybeLost = log.MaybeLost || (empty && log.Name == k.party.Log)
 		if err := s.apply(ctx, log, false); err != nil {
 			return err
@@ -153,9 +154,9 @@ func (k *keeper) pass(ctx context.Context) error {
 	}))
 }
 
-// needsUpdate reports whether log must be created or reconfigured to match the plan. It avoids
-// recreating a lost log or stream, because an empty replacement would hide the loss. jet.Watch
-// reports the loss instead.
+// needsUpdate reports whether log must be created or reconfigured to match the plan. A log or
+// stream that is lost while being watched is left for jet.Watch to report, because an empty
+// replacement would hide the loss. As an exception, a sole log is recreated if its plan changes.
 func (k *keeper) needsUpdate(log logspec.Log) bool {
 	applied, existed := k.applied[log.Name]
 	switch {
@@ -198,8 +199,8 @@ func (k *keeper) follow(ctx context.Context, plan []logspec.Log) {
 	}
 }
 
-// mayLag reports whether the common stream trails the members' streams in head count or latest
-// timestamp.
+// mayLag reports whether the members' streams have more heads, or a newer head, than the common
+// stream.
 func mayLag(log logspec.Log) bool {
 	common := log.Stored.Stream(log.Name)
 	var written uint64

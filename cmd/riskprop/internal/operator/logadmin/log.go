@@ -127,7 +127,7 @@ type site struct {
 	file       string // configuration file path
 	party      *config.Party
 	consortium *config.Consortium
-	earlier    []*config.Consortium // from --earlier
+	earlier    []*config.Consortium // previous consortia, given with --earlier
 	log        jet.LogConfig
 	report     report
 
@@ -141,7 +141,7 @@ type site struct {
 // report is the --json output.
 type report struct {
 	Log      string       `json:"log"`
-	Result   string       `json:"result"` // "damaged", "failed", or the action taken, such as "created"
+	Result   string       `json:"result"` // action taken, such as "created"; on error, "damaged" or "failed"
 	Error    string       `json:"error,omitempty"`
 	Held     string       `json:"held,omitempty"`   // month whose hold prevented deleting the log or its backups
 	Backup   string       `json:"backup,omitempty"` // the folder that was written or read
@@ -154,8 +154,8 @@ type report struct {
 
 // overall holds the report fields that span all logs.
 type overall struct {
-	// Logs has one report per log if there are several. The enclosing report then describes the
-	// current log.
+	// If several logs are configured, Logs has a report for each, and the enclosing report
+	// describes the current log.
 	Logs     []report `json:"logs,omitempty"`
 	Missing  []string `json:"missing_logs,omitempty"`
 	NoBackup []string `json:"logs_without_backup,omitempty"`
@@ -225,7 +225,7 @@ func (s *site) dial(ctx context.Context, timeout time.Duration) error {
 	}
 	s.done = func() {
 		s.connection.Close()
-		id.Wipe() // kept until now to authenticate reconnections
+		id.Wipe() // the identity was needed until now for reconnecting
 	}
 	return s.openHandle(ctx)
 }
@@ -242,10 +242,10 @@ func (s *site) openHandle(ctx context.Context) error {
 	return nil
 }
 
-// prepare creates or updates the log and prints the outcome. A lost stream is an error unless
-// repair is true. In that case prepare recreates the stream and checks the whole log, because the
-// records may not have survived on disk. It also looks for records that an earlier repair failed to
-// recover.
+// prepare creates or updates the log and prints the outcome. If repair is false, a lost stream is
+// an error. If it is true, prepare recreates the stream and checks the whole log, because the
+// records may not have survived on disk. A repair also detects records that an earlier repair
+// failed to recover.
 func (s *site) prepare(ctx context.Context, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
@@ -330,8 +330,8 @@ func sizesOf(states []jet.StreamState) (sizes []streamSize) {
 	return sizes
 }
 
-// partsReplaced reports whether a member's parts stream was recreated after the member wrote heads,
-// without recovering any older records.
+// partsReplaced reports whether a member's parts stream is newer than the member's first head and
+// has no records from before it was recreated.
 func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
 	for i := 1; i < len(states); i++ {
 		heads, parts := states[i-1], states[i]
@@ -344,8 +344,8 @@ func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
 	return false
 }
 
-// quotaOf returns the largest member quota in states, where 0 means unlimited. If states has no
-// parts stream, as for a new log, it returns log.NewQuota.
+// quotaOf returns the largest member quota in states. A result of 0 means unlimited. If states has
+// no parts stream, as for a new log, quotaOf returns log.NewQuota.
 func quotaOf(log jet.LogConfig, states []jet.StreamState) int64 {
 	if quota, known := logspec.Quota(log.Name, states); known {
 		return quota

@@ -72,8 +72,8 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 	return errors.Join(errs...)
 }
 
-// live returns the logs in plan that are needed or finished, and an error if the current log is
-// retired.
+// live returns the logs in plan that are needed or finished. If the current log is retired, it also
+// returns an error.
 func (s *site) live(plan []logspec.Log) (logs []logspec.Log, err error) {
 	for _, log := range plan {
 		if log.Live() {

@@ -66,8 +66,8 @@ type backup struct {
 	ui     *ui.UI
 }
 
-// openBackup opens the backup at path. If path is a folder of backups, it opens the latest one
-// after checking that it contains the heads of the earlier ones.
+// openBackup opens the backup at path. If path is a folder of backups, it opens the latest backup,
+// which must contain the heads of the earlier ones.
 func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
 	if !isBackup(path) {
 		all, err := backups(path, s.log.Name)

@@ -52,8 +52,8 @@ func (s *site) checkUsable(ctx context.Context) error {
 	return err
 }
 
-// claim records the owner, including any new keys, on an existing log. The log works without an
-// owner, so failure is only a warning.
+// claim records the consortium and its current keys as the owner of an existing log. The log works
+// without an owner, so a failure only causes a warning.
 func (s *site) claim(ctx context.Context) {
 	if err := jet.Claim(ctx, s.connection, s.log); err != nil && ctx.Err() == nil {
 		s.Warn("cannot record the owner of the log %s: %v", s.log.Name, err)

@@ -55,8 +55,8 @@ func (h history) records(ctx context.Context, folder string, each func(stream st
 	return nil
 }
 
-// compare returns one result per earlier backup: nil if latest contains its records, errDiverged if
-// not, or the error from reading it.
+// compare checks that latest contains the records of each earlier backup. It returns one result per
+// earlier backup: nil, errDiverged or a read error.
 func (h history) compare(ctx context.Context, latest string, earlier []string) ([]error, error) {
 	if len(earlier) == 0 {
 		return nil, nil
@@ -83,8 +83,8 @@ func (s *site) siblings(folder string) ([]string, error) {
 	return slices.DeleteFunc(all, func(other string) bool { return other == folder }), err
 }
 
-// checkLatest returns an error if the backup at the path latest is missing a head found in another
-// backup of the log in the same directory.
+// checkLatest compares the latest backup with the log's other backups in the same directory. It
+// returns an error if any of their heads is missing from latest.
 func (s *site) checkLatest(ctx context.Context, latest string) error {
 	earlier, err := s.siblings(latest)
 	if err != nil {
@@ -107,9 +107,9 @@ func (s *site) checkLatest(ctx context.Context, latest string) error {
 	return nil
 }
 
-// prune deletes the log's oldest backups; keep is the number to retain. It spares backups that are
-// unreadable or have records missing from the latest one, and deletes nothing if the log covers a
-// month on hold. A backup is renamed before deletion, so an interruption leaves no partial backup.
+// prune deletes the log's oldest backups, retaining the given number. It spares a backup that is
+// unreadable or has records that are not in latest. It deletes nothing if the log covers a month on
+// hold. A backup is renamed before deletion, so an interruption leaves no partial backup.
 func (s *site) prune(ctx context.Context, latest, trash string, keep int) error {
 	expired, err := s.siblings(latest)
 	if err != nil {
@@ -165,7 +165,7 @@ func (s *site) remove(folder, trash string) error {
 		return err
 	}
 	if !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !slices.Contains(own, e.Name()) }) {
-		_ = os.Remove(trash) // trash is also the staging folder, and still exists if no backup was written
+		_ = os.Remove(trash) // beginBackup created this folder, which remains if no backup was written
 		return errors.Join(os.Rename(folder, trash), os.RemoveAll(trash))
 	}
 	rest := folder + ".kept"

@@ -21,8 +21,8 @@ import (
 	"riskprop/schema"
 )
 
-// releaseLogs saves the heads of each log that may be deleted. For a member, it then appends a
-// consent to deletion to that log. The consent is itself a head, so it survives in the heads that
+// releaseLogs saves the heads of each log that may be deleted. A member then records on that log
+// that it consents to the deletion. The consent is itself a head, so it survives in the heads that
 // the operator saves.
 func (f *forgetter) releaseLogs(ctx context.Context) error {
 	logs := f.candidates()
@@ -72,7 +72,7 @@ func (f *forgetter) release(ctx context.Context, id *config.Identity, live *jet.
 		outcome.Result, outcome.Month = outcomeKept, found.kept
 		return err
 	}
-	if f.isAuditor() { // at a bank, f.erase has already rejected unfinished months
+	if f.isAuditor() { // for a bank, riskprop.Forget has already rejected unfinished months
 		outcome.Open = logspec.OpenMonths(ctx, f.party.Invitation, log, live, time.Now())
 	}
 	if outcome.Open != nil {
@@ -84,7 +84,7 @@ func (f *forgetter) release(ctx context.Context, id *config.Identity, live *jet.
 	}
 	outcome.Result = outcomeSaved
 	writes := slices.Contains(log.Members, id.Name)
-	if writes { // a member that joined after the log was replaced has no stream on it
+	if writes { // a replaced log has no streams for members that joined later
 		writes, err = live.Answers(ctx, []string{id.Name})
 	}
 	if !writes {
@@ -125,8 +125,8 @@ type firstHeads struct {
 	hasKey   bool     // the log contains a key generation
 }
 
-// readFirstHeads scans log for every member's consent to deletion, and for sessions joined by the
-// given banks. A session without a month is assigned to the month in which it began.
+// readFirstHeads scans log to find which members consented to its deletion and which sessions the
+// given banks joined. A session without a month is assigned to the month in which it began.
 func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
 	months config.Forgotten,
 ) (found firstHeads, err error) {

@@ -71,7 +71,7 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 		return err
 	}
 	named := isBackup(string(o.From))
-	var quota int64 // largest quota among the latest non-empty log and its successors
+	var quota int64 // largest quota seen, counting from the latest non-empty backup
 	var restored, newer bool
 	var foreign error // set once a backup turns out to belong to another consortium
 	err = s.each(ctx, logs, func(s *site, log logspec.Log) error {
@@ -186,7 +186,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b
 	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
 		return fmt.Errorf(
 			"nothing was restored: %w: use an earlier backup, or restore this one anyway with --damaged", err)
-	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // no warning for repairable problems
+	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // repairable problems need no warning
 		s.Warn("restoring anyway: %v", err)
 	}
 	saved, err := b.restorable(ctx, x.rosters)

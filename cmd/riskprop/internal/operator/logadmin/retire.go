@@ -53,7 +53,8 @@ func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	})
 }
 
-// consentTo returns the session and the note with which members consent to the deletion of a log.
+// consentTo returns the note that a member publishes to consent to deleting log, and the session ID
+// for that note.
 func consentTo(log string) (session string, note schema.Note) {
 	return "retire-" + log, schema.Note{Topic: schema.NoteRetire, Name: log}
 }
@@ -80,7 +81,8 @@ func (s *site) consent(ctx context.Context, old string) error {
 		return err
 	}
 	defer done()
-	// Only ErrOtherOwner is fatal here, because the operator repeats this check before deleting.
+	// Errors other than ErrOtherOwner can be ignored, because the operator repeats this check
+	// before deleting.
 	if err := log.Sibling(old).CheckOwner(ctx); errors.Is(err, jet.ErrOtherOwner) {
 		return err
 	}

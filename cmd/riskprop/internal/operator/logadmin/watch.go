@@ -65,8 +65,8 @@ func (s *site) watch(ctx context.Context) error {
 		return failed
 	}
 	if failed == nil {
-		// Apply --quota only at startup. A log created later inherits the latest log's quota, which
-		// "log create" may have changed in the meantime.
+		// --quota has been applied, so stop enforcing it. A log created later inherits the latest
+		// log's quota, which "log create" may have changed in the meantime.
 		k.log.Quota = 0
 	}
 	s.report = k.report
@@ -104,8 +104,8 @@ func (s *site) watch(ctx context.Context) error {
 
 const patrolInterval = 5 * time.Minute
 
-// patrol periodically warns about conditions that block all members: a full NATS account or a
-// damaged replica of the common stream. The watcher reports outages.
+// patrol periodically warns about two conditions that block all members: a full NATS account and a
+// damaged replica of the common stream. It ignores outages, which the watcher already reports.
 func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
 	for {
 		var full error
