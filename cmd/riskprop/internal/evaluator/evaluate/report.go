@@ -77,8 +77,8 @@ func (r *report) joint(world string, s Setting, measure int) []float64 {
 	return r.values(variant{world, Joint, s}, measure)
 }
 
-// alone returns the given metric for each network when every bank uses only its own data. It uses
-// whichever of the views AloneIgnore and AloneIncome has the higher mean.
+// alone returns the given metric for each network when every bank uses only its own data. Income
+// from other banks is either ignored or given a score of 0, whichever yields the higher mean.
 func (r *report) alone(world string, s Setting, measure int) []float64 {
 	ignore := r.values(variant{world, AloneIgnore, s}, measure)
 	income := r.values(variant{world, AloneIncome, s}, measure)
@@ -173,8 +173,8 @@ func (r display) showSettings() {
 	r.Table(t)
 }
 
-// showMinSources prints how detection suffers when min_sources withholds scores that could reveal
-// another bank's scores.
+// showMinSources prints the detection metrics for each value of min_sources. That setting withholds
+// scores that could reveal another bank's scores.
 func (r display) showMinSources() {
 	r.Say("min_sources, with own funds, delta %v, %d iterations. "+
 		"Accounts with withheld scores are ranked by their score alone.",

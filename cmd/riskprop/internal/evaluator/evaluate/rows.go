@@ -43,8 +43,8 @@ const monthlyRuns = 12
 
 func amount(whole uint64) fixed.Amount { return fixed.Units(whole * 10_000) }
 
-// limits returns the disclosure limits that the flags set for the given method. The summary table
-// labels them "noise".
+// limits returns the given method's disclosure limits for the summary table's "noise" row. The
+// values come from the flags.
 func (o Options) limits(method string) Limits {
 	l := Limits{Noise: o.Noise, MinAmount: o.MinAmount}
 	if method == neighbourhood && o.OpenShare < 1 {
@@ -81,8 +81,8 @@ func defaultRows(hasModel bool) []Row {
 	return rows
 }
 
-// summary returns the rows of the summary table, except for the baseline ranking (see simpleLists)
-// and the rows from [Options.alerts].
+// summary returns the main rows of the summary table. The table's other rows come from simpleLists
+// and [Options.alerts].
 func (o Options) summary(hasModel bool) (rows []Row) {
 	scores := []string{initialScores}
 	if hasModel {

@@ -14,7 +14,7 @@ import (
 )
 
 // session is a simulated joint propagation. The largest bank is "curious": it tries to infer the
-// other banks' scores and which accounts they have reported.
+// other banks' scores and to identify the accounts that they have reported.
 type session struct {
 	ledgers []*ledger.Ledger
 	options plain.Options
@@ -164,7 +164,8 @@ func (s *session) judgeScores(o *outcome, v *infer.View, opened infer.Opened) {
 	_, o[guessed] = infer.BestGuess(sent)
 	_, o[initialGuessed] = infer.BestGuess(initial)
 	o[correlation] = stat.Correlation(ofDominant(foundSent.Expected), sent, nil)
-	// Also estimate using the alert bounds, and keep the better result.
+	// With alert_share, the bank also learns an interval for each account's value. Estimate again
+	// using these intervals, and keep the better result.
 	if opened.Bounds != nil {
 		bounded := v.Bounded(opened, foundSent)
 		o[recovered] = max(o[recovered], infer.Within(minus(ofDominant(bounded.Likeliest), sent)))
@@ -175,9 +176,9 @@ func (s *session) judgeScores(o *outcome, v *infer.View, opened infer.Opened) {
 // truth returns the noise-free sent scores (see [infer.View.Sent]) and initial scores of the
 // accounts in v.Dominant.
 //
-// The neighbourhood method divides each score by the square root of the account's degree, which the
-// curious bank must guess. Multiplying its estimates by factors cancels the error in that guess, so
-// that disclosure is not understated.
+// The neighbourhood method divides each score by the square root of the account's weighted degree,
+// which the curious bank must guess. The returned factors cancel the error in that guess. The
+// caller multiplies the bank's estimates by them, so that disclosure is not understated.
 func (s *session) truth(v *infer.View) (sent, initial, factors []float64) {
 	var roots []float64
 	before := make([][]float64, 1) // values before each iteration, indexed by iteration and account

@@ -15,11 +15,11 @@ import (
 type result struct {
 	outcomes []outcome
 	noModel  error     // why no local model is available, or nil
-	ahead    []float64 // average precision on a new month, indexed like stepNames; nil without models
+	ahead    []float64 // average precision on a new month for each entry of stepNames; nil without models
 }
 
-// line holds a row's figures, in percent, averaged over all networks. Figures that do not apply are
-// nil.
+// line holds a row's figures, averaged over all networks. Each Estimate is in percent, or is nil if
+// it does not apply.
 type line struct {
 	Row
 	Alone            *Estimate `json:"alone,omitempty"`
@@ -141,7 +141,7 @@ func (r Row) limitsName() string {
 	return ""
 }
 
-// showSweep prints how each disclosure limit affects precision and how much a bank can still infer.
+// showSweep prints a table of the precision and the remaining disclosure under each limit.
 func (r display) showSweep() {
 	r.Say("Each limit separately. The largest bank may add chains of accounts, " +
 		"or take the mean of runs over the same data:")

@@ -16,20 +16,23 @@ type tallies [len(groupRules)]tally
 // tally holds the counts used to evaluate a grouping rule, summed over all banks.
 type tally struct {
 	banks, alerts, launderers, cases int
-	largest, inLargest               int // alerts and launderers in each bank's largest case
+	// largest counts the alerts in each bank's largest case, and inLargest counts the launderers
+	// among them.
+	largest, inLargest int
 
-	// Pairs of alerts, counted only if the laundering schemes are known.
-	joined, joinedGuilty int // pairs in the same case; the subset in which both are launderers
-	related, linkable    int // pairs in the same scheme; the subset connected by scheme payments that the bank sees
-	right                int // pairs in both the same case and the same scheme
+	// The next fields count pairs of alerts, and are zero unless the laundering schemes are known.
+	// A pair is joined if both alerts are in one case, and related if both are in one scheme.
+	joined, joinedGuilty int // joinedGuilty counts joined pairs of launderers
+	related, linkable    int // linkable counts related pairs connected by scheme payments that the bank sees
+	right                int // number of pairs that are both joined and related
 
-	// asked counts the accounts that a case suggests asking other banks about, over all cases that
-	// contain a launderer. askedRight counts how many of these accounts are in the same laundering
-	// scheme as one of the case's alerts.
+	// A case suggests accounts to ask other banks about. asked counts the suggestions from cases
+	// that contain a launderer. askedRight counts the suggested accounts that are in the same
+	// laundering scheme as one of the case's alerts.
 	asked, askedRight int
 
-	// lists counts the lists of accounts to ask other banks about. listed counts the accounts on
-	// these lists, and listedRight counts the launderers among them.
+	// Each bank has a list of accounts to ask other banks about. These fields count the lists, the
+	// listed accounts, and the listed launderers.
 	lists, listed, listedRight int
 }
 

@@ -14,19 +14,23 @@ import (
 // NaN.
 type outcome [numFigures]float64
 
-// Indexes into an outcome. The figures from dominant onwards measure how much the largest bank can
-// infer about other banks' accounts.
+// Indexes into an outcome. All but the first two measure how much the largest bank can infer about
+// other banks' accounts.
+//
+// A dominant source is a foreign account that supplies over 80 % of the weight that one of this
+// bank's accounts receives from other banks. The source's sent score is a weighted mean of the
+// values that it sends.
 const (
 	alone            = iota // average precision if each bank uses only its own data
 	joint                   // average precision of the joint propagation
-	dominant                // number of foreign accounts that supply over 80 % of some account's foreign input
+	dominant                // number of dominant sources
 	recovered               // share of dominant sources whose sent score is inferred within infer.Tolerance
 	guessed                 // baseline for recovered, using the best constant guess
 	correlation             // correlation between the dominant sources' inferred and true sent scores
 	initialRecovered        // like recovered, but for initial scores
 	initialGuessed          // like guessed, but for initial scores
 	reportsFound            // average precision in guessing which foreign accounts were reported
-	reportsSuspected        // baseline for reportsFound, using only the bank's own data
+	reportsSuspected        // like reportsFound, but guessing from the bank's own data only
 	reportsAUC              // probability that the bank ranks a reported account above an unreported launderer
 	numFigures
 )
@@ -35,7 +39,7 @@ func noOutcome() outcome { return outcome(slices.Repeat([]float64{math.NaN()}, n
 
 // trial is one network on which rows are measured. Its slices are indexed by bank.
 type trial struct {
-	ledgers []*ledger.Ledger // read with the default rules and merged into one period
+	ledgers []*ledger.Ledger // the banks' ledgers, read with the default rules and merged into one period
 	labels  []labels
 	model   []*learn.Scoring // local model scores; nil if any bank has no model
 	seed    uint64
@@ -72,8 +76,8 @@ func (t *trial) measure(r Row) outcome {
 	if !r.Chains && r.Runs == 0 {
 		o[joint] = t.precision(func(bank int) []float64 { return finals(s.results[bank]) })
 	}
-	// A minimum amount only guards against a bank that probes accounts with tiny payments. That is
-	// not simulated, so skip measuring disclosure if there is no other limit.
+	// Do not measure disclosure if the minimum amount is the only limit. It protects against a bank
+	// that probes accounts with tiny payments, and that attack is not simulated.
 	onlyMinAmount := !r.MinAmount.IsZero() && r.Limits == Limits{MinAmount: r.MinAmount}
 	if !t.skipDisclosure && !onlyMinAmount {
 		s.measureDisclosure(&o, max(1, r.Runs), t.labels)

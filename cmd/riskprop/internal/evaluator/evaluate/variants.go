@@ -9,13 +9,14 @@ import (
 // baseWorld returns the name of the scenario used for the tables that compare rules and settings.
 func baseWorld() string { return exampledata.Worlds()[0].Name }
 
-// These settings are compared in every scenario. classic is the best setting for the "reference"
-// rules, and suggested is the recommended setting. wageless differs from suggested only in using
-// the noWages rules. See docs/evaluation.md.
+// These settings are compared in every scenario; see docs/evaluation.md.
 var (
-	classic   = setting(reference, 0.5, 1, 1)
+	// classic is the best setting for the "reference" rules.
+	classic = setting(reference, 0.5, 1, 1)
+	// suggested is the recommended setting.
 	suggested = setting(ownFunds, 0.8, 3, 1)
-	wageless  = setting(noWages, 0.8, 3, 1)
+	// wageless is like suggested, but uses the noWages rules.
+	wageless = setting(noWages, 0.8, 3, 1)
 )
 
 func setting(rules string, delta float64, iterations, periods int) Setting {

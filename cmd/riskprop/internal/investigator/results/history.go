@@ -37,7 +37,7 @@ type history struct {
 // historyRow describes an account in one run, or in a data folder that no readable run has used.
 type historyRow struct {
 	Month        string `json:"month,omitempty"`
-	Kind         string `json:"kind"` // joint, local or data
+	Kind         string `json:"kind"` // source of the row: "joint" or "local" for a run, "data" for a folder
 	Session      string `json:"session,omitempty"`
 	SupersededBy string `json:"superseded_by,omitempty"`
 	Data         string `json:"data"`
@@ -151,7 +151,7 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 	if journal == nil {
 		return
 	}
-	// Search the file itself too, since journal.Events omits lines without a label. Load has
+	// journal.Events omits lines without a label, so also search the label file directly. Load has
 	// already reported any read error.
 	found, _ := h.search.files(source.Path)
 	h.Files = append(h.Files, found...)
@@ -230,8 +230,8 @@ func (h *history) rows(base historyRow, payments *ledger.Payments) (rows []histo
 	return rows
 }
 
-// outcomes returns the account's labels that are dated in row.Month, and its undated labels from
-// the folder row.Data.
+// outcomes returns the account's labels that apply to row. A label applies if it is dated in
+// row.Month, or if it is undated and comes from the folder row.Data.
 func (h *history) outcomes(row historyRow) (words []string) {
 	for _, line := range h.Labels {
 		inMonth := row.Month != "" && strings.HasPrefix(line.Date, row.Month)

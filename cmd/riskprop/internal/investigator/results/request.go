@@ -46,7 +46,7 @@ func caseNumber(name string) string {
 	return ""
 }
 
-// Run writes an information request for each bank to be asked about the selected cases.
+// Run writes requests for information about the selected cases, one for each recipient bank.
 func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
 	r, err := o.read(u)
 	if err != nil {
@@ -89,7 +89,8 @@ type AskedOptions struct {
 	ui.Format
 }
 
-// Run prints the accounts listed in another bank's request, along with their cases.
+// Run prints each account listed in another bank's request, and this bank's cases that involve the
+// account.
 func (o AskedOptions) Run(u *ui.UI) error {
 	r, err := o.read(u)
 	if err != nil {

@@ -47,8 +47,9 @@ func (s storedRun) party() (*config.Party, error) {
 	return p, err
 }
 
-// configuredRun returns the results folder of the session named in the bank's configuration, as in
-// a trial setup. It returns "" if no session is named or a file cannot be loaded.
+// configuredRun returns the results folder of the session named in the bank's configuration. (Trial
+// installations name one.) The result is "" if the session or the scores folder is not configured,
+// or if a file cannot be loaded.
 func (s storedRun) configuredRun() flags.Folder {
 	p, err := s.party()
 	if err != nil || p.Session == "" || p.Scores == "" {
@@ -121,8 +122,8 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 }
 
 // linkPrevious links r to the previous run and returns that run's folder, or "" if there is none.
-// The parameter named specifies the previous run. If it is empty, linkPrevious looks for the latest
-// earlier month in the sibling folders.
+// It uses the given folder if one is specified. Otherwise it searches the sibling folders for the
+// latest earlier month.
 func (s storedRun) linkPrevious(r *analysis.Result, named flags.Folder) (string, error) {
 	runs := filepath.Join(s.folder(), "..")
 	if r.Run.Local != nil { // local reports are one level deeper; see config.Party.LocalFolder

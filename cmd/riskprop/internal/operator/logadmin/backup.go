@@ -113,8 +113,9 @@ func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) err
 	return o.compare(ctx, s, folder, partial)
 }
 
-// compare checks that the backup in folder contains every head found in the log's earlier backups.
-// With --keep, it first prunes old backups.
+// compare checks that the backup in folder contains the heads (signed end-of-turn records) of the
+// log's earlier backups. An unreadable earlier backup just causes a warning. With --keep, compare
+// first prunes old backups.
 func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash string) (err error) {
 	if o.Keep > 0 {
 		err = s.prune(ctx, folder, trash, o.Keep)
@@ -131,8 +132,8 @@ func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash strin
 func partialFolder(out, log string) string { return filepath.Join(out, "."+log+".partial") }
 
 // beginBackup takes the log's backup lock and creates a staging folder, replacing any left by an
-// interrupted backup. The returned release function deletes the folder, unless it has been renamed,
-// and releases the lock.
+// interrupted backup. The returned function deletes the staging folder if it still exists, and
+// releases the lock.
 func beginBackup(out, log string) (partial string, release func(), err error) {
 	if err := disk.MakeFolder(out); err != nil {
 		return "", nil, err
@@ -153,7 +154,7 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 		return "", nil, errors.Join(err, disk.UnlockAndClose(lock))
 	}
 	return partial, func() {
-		_ = os.RemoveAll(partial) // on failure, the next backup removes it
+		_ = os.RemoveAll(partial) // if this fails, the next backup removes the folder
 		_ = disk.UnlockAndClose(lock)
 	}, nil
 }

@@ -48,10 +48,11 @@ func isBackup(folder string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// backedUp returns the logs in plan that have a backup. The from argument is the path of one backup
-// or of a folder of backups. For a folder, backedUp skips retired logs, and warns of skipped and
-// missing backups. If the configuration names just one log, with no end month, it returns plan
-// unchanged.
+// backedUp returns the logs in plan that have a backup at the given path, which is either one
+// backup or a folder of backups. For a folder, it skips retired logs and warns of skipped and
+// missing backups.
+//
+// If the configuration names a single log without an end month, backedUp returns plan unchanged.
 func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, err error) {
 	if !s.several() {
 		return plan, nil
@@ -122,7 +123,7 @@ func (s *site) warnOrphans(ctx context.Context, folder string) {
 			continue
 		}
 		remedy := "if it was lost, run riskprop log restore; if it was retired, delete them yourself"
-		if retired, _ := s.party.HasHeads(log); retired { // on error, the default advice is safe
+		if retired, _ := s.party.HasHeads(log); retired { // on error, keep the advice above, which covers both cases
 			remedy = "it was retired, so delete them with riskprop forget --backups"
 		}
 		s.report.Orphans = append(s.report.Orphans, all[log]...)

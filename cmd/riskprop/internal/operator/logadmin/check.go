@@ -75,7 +75,8 @@ func (o CheckOptions) check(ctx context.Context, s *site) error {
 	return s.check(ctx, x)
 }
 
-// inspector returns an inspector that prints only problems.
+// inspector returns a quiet inspector, which prints neither stream sizes nor warnings about
+// unverifiable heads.
 func (s *site) inspector() *inspector {
 	x := newInspector(s.UI, &s.report, s.rosters())
 	x.quiet = true
@@ -145,14 +146,14 @@ func (x *inspector) withRemedy(err error) error {
 	return err
 }
 
-// coverage interprets verified, the error returned by jet.Verify. If it is only a warning that some
-// of a cluster's replicas were not verified, coverage prints it and returns a caveat to append to
-// the final message.
+// coverage interprets an error from jet.Verify. If the error is just a warning that some of a
+// cluster's replicas were not verified, coverage prints it and returns a caveat for the command's
+// final message.
 func coverage(u *ui.UI, verified error, cluster bool) (scope string, err error) {
 	switch p, _ := errors.AsType[*jet.Problem](verified); {
 	case errors.Is(verified, jet.ErrDamaged):
 		return "", fmt.Errorf("%w: %w", ErrDamaged, verified)
-	case verified == nil, !cluster: // on a single server, the snapshots already cover the only replica
+	case verified == nil, !cluster: // a single server has one replica, which the caller reads in full anyway
 		return "", nil
 	case p == nil || !p.Warning:
 		return "", fmt.Errorf("not every running replica could be verified: %w", verified)
