@@ -111,8 +111,8 @@ func (r *Result) findCase(scopes map[int]caseScope, reference string) (int, erro
 	for _, number := range slices.Sorted(maps.Keys(scopes)) {
 		switch s := scopes[number]; {
 		case !slices.ContainsFunc(s.alerts, func(id string) bool { return r.stem(id) == stem }):
-		// Accept the stem of any alert in the case, since a repeated run may change which one ranks
-		// highest.
+		// The first half of the reference may derive from any alert in the case, since a repeated
+		// run may change which one ranks highest.
 		case reference == stem+"-"+r.code("case", s.alerts...):
 			return number, nil
 		default:

@@ -17,7 +17,7 @@ import (
 const (
 	listedContacts = drawnContacts
 	listedPayments = 30
-	listedLinks    = 80 // applies only if the page exceeds maxHTML
+	listedLinks    = 80 // limit on caseView.Links, applied only if the page exceeds maxHTML
 
 	// maxHTML is the page size in bytes above which a report with default limits is rendered again
 	// with shorter lists. Long account ids can make a page this large.
@@ -46,10 +46,10 @@ type caseView struct {
 	ReportedSum       float64      // total of the payments between the alerts and Reported
 	Gain              int          // largest rise in rank among the alerts; see [Result.gain]
 	Gainer            string       // id of the alert that rose by Gain places
-	Links             []linkView   // largest amount first
+	Links             []linkView   // flows among alerts and reported customers, largest first
 	Payments          []cases.Flow // largest individual payments, in chronological order
-	MoreLinks, Rows   int          // number of omitted links; total number of payment rows
-	From, Through, To string       // see [Case.Route]
+	MoreLinks, Rows   int          // MoreLinks counts omitted links; Rows counts all the alerts' payment rows
+	From, Through, To string       // phrases that describe the money's path; see [Case.Route]
 	Grouping          string
 	Shortfall         string
 
@@ -119,7 +119,7 @@ func (r *Result) view(c *Case, divisor int) caseView {
 }
 
 // listContacts fills c.Contacts with up to limit counterparties, starting with the ones drawn in
-// the graph. It lists one more rather than omit just one.
+// the graph. If exactly one would be omitted, it is listed too.
 func (c *caseView) listContacts(limit int) {
 	c.drawn = min(len(c.boxes), limit)
 	drawn := slices.Clone(c.boxes[:c.drawn])
@@ -179,8 +179,8 @@ func (r *Result) report() reportView {
 	return p
 }
 
-// earlierReport returns the date (or "undated") on which e was reported, if e is an alert that was
-// reported for an earlier month. Otherwise it returns "".
+// earlierReport returns the date on which e was reported, or "undated". It returns "" unless e is
+// an alert that was reported for an earlier month.
 func (r *Result) earlierReport(e Entry) string {
 	if e.Case == 0 || e.Status != StatusReported || r.month() == "" {
 		return ""

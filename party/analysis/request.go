@@ -34,7 +34,7 @@ var requestColumns = []string{
 // files use no other data.
 type request struct {
 	From, To, Currency string
-	Payments           map[string][]cases.Flow // keyed by the account asked about; in chronological order
+	Payments           map[string][]cases.Flow // payments of each account asked about, in chronological order
 }
 
 // Unaddressed reports whether the recipient bank is unknown.

@@ -22,9 +22,9 @@ import (
 // maxRequest is the size limit for a request file, in bytes.
 const maxRequest = 8 << 20
 
-// readRequest parses another bank's request file. It returns the listed payments, whose day field
-// is still NaN, and a map from each payer-payee pair to the account at this bank that is asked
-// about.
+// readRequest parses another bank's request file. It returns the listed payments, with their dates
+// not yet parsed. The map gives, for each payer-payee pair, the account at this bank that the
+// request asks about.
 func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 	text, err := config.ReadFile(path, maxRequest)
 	if err != nil {
@@ -115,9 +115,9 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 	return nil, nil
 }
 
-// hasCoarseMargin reports whether "riskprop prepare" saw payments outside the month but
-// adjacent.csv is missing, as in data from release 0.3.0. The fallback, margin.csv, has only one
-// total per payer-payee pair and omits pairs that also occur within the month.
+// hasCoarseMargin reports whether adjacent.csv is missing although "riskprop prepare" saw payments
+// outside the month. This happens with data from release 0.3.0. The fallback, margin.csv, has only
+// one total per payer-payee pair and omits pairs that also occur within the month.
 func (r *Result) hasCoarseMargin() bool {
 	_, err := os.Stat(filepath.Join(r.Folder, config.AdjacentFile))
 	return err != nil && r.totals().Rows.Outside > 0

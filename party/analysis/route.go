@@ -11,8 +11,8 @@ import (
 )
 
 // Route returns three phrases that say where the money of a case comes from, which accounts it
-// passes through and where it goes. The first accounts for all the money received and the last for
-// all the money paid; each is empty if there is none. Account ids are not escaped.
+// passes through and where it goes. The first phrase covers all money received, and the last covers
+// all money paid. Either is empty if its total is zero. Account ids are not escaped.
 func (c *Case) Route() (from, through, to string) {
 	through = c.Alerts[0].ID
 	if len(c.Alerts) > 1 {

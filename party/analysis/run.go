@@ -33,7 +33,7 @@ const (
 type Run struct {
 	Software   string            `json:"software"`
 	Bank       string            `json:"bank"`
-	Session    string            `json:"session,omitempty"`    // empty if the bank computed alone
+	Session    string            `json:"session,omitempty"`    // session ID; empty if the bank computed alone
 	Consortium string            `json:"consortium,omitempty"` // consortium fingerprint
 	Banks      []string          `json:"banks"`                // banks in the run, including this one
 	Delta      []float64         `json:"delta"`                // damping for each iteration of a period
@@ -52,7 +52,7 @@ type Run struct {
 	// Unconfirmed also includes outgoing edges.
 	Unconfirmed []int `json:"unconfirmed_income,omitempty"`
 
-	Method    string  `json:"method,omitempty"`     // empty for the flow method
+	Method    string  `json:"method,omitempty"`     // "neighbourhood", or empty for the flow method
 	Noise     float64 `json:"noise,omitempty"`      // σ of the noise on the scores from other banks
 	OpenShare float64 `json:"open_share,omitempty"` // fraction of scores to decrypt; 0 means all
 	// Opened is the number of joint scores released to this bank. It is set only with the
@@ -67,7 +67,7 @@ type Run struct {
 	SupersededBy string `json:"superseded_by,omitempty"` // session that reran the month; see Supersede
 
 	Absent []string `json:"absent,omitempty"` // members that did not take part this month
-	Local  *Local   `json:"local,omitempty"`  // nil unless this is a local report
+	Local  *Local   `json:"local,omitempty"`  // details of a local report; nil for other runs
 
 	DataFolder string `json:"data_folder,omitempty"` // slash-separated path, relative to the run's folder
 }
@@ -115,22 +115,23 @@ type Data struct {
 	Accounts int    `json:"accounts"`
 	Payments int    `json:"payments"` // number of distinct (source, destination, period) triples
 
-	// Private counts the accounts whose initial score has a part that is not propagated to other
-	// banks.
+	// Private counts the accounts for which some of the initial score is kept from other banks.
 	Private int `json:"private_scores,omitempty"`
 }
 
 // LeftOut records the accounts and payments excluded from scoring, by reason.
 type LeftOut struct {
-	Unscored    int    `json:"accounts_without_score"`     // paying accounts that have no score
-	Kinds       int    `json:"payments_of_left_out_kinds"` // payments excluded by Rules.LeaveOut
-	FromOutside int    `json:"payments_from_other_banks"`  // from non-participants; 0 if Rules.Outside is set
-	ToOutside   int    `json:"payments_to_other_banks"`    // payments to non-participants
+	Unscored int `json:"accounts_without_score"`     // paying accounts that have no score
+	Kinds    int `json:"payments_of_left_out_kinds"` // payments excluded by Rules.LeaveOut
+	// FromOutside counts the payments from non-participants. It is 0 if Rules.Outside is set.
+	FromOutside int    `json:"payments_from_other_banks"`
+	ToOutside   int    `json:"payments_to_other_banks"` // payments to non-participants
 	Peers       []Peer `json:"payments_not_agreed,omitempty"`
 
 	// Dropped holds the ledger indexes of incoming edges that were ignored because the paying bank
-	// excludes them or, in protocol 4, lists them differently. With the neighbourhood method,
-	// outgoing edges are included too. The list cannot be derived from this bank's data alone.
+	// excludes them. Protocol 4 also drops edges that the two banks list differently. With the
+	// neighbourhood method, outgoing edges are included too. The list cannot be derived from this
+	// bank's data alone.
 	Dropped []int `json:"income_not_agreed,omitempty"`
 
 	Small int `json:"edges_below_min_amount,omitempty"` // edges below MinAmount in this bank's data
@@ -158,7 +159,7 @@ func newRun(m schema.PropagateManifest, banks []string) Run {
 	for _, f := range m.Fields() {
 		run.Parameters[f.Name] = f.Value
 	}
-	if m.Key == [32]byte{} && (!m.OwnKey() || m.Roster == [32]byte{}) { // computed without encryption
+	if m.Key == [32]byte{} && (!m.OwnKey() || m.Roster == [32]byte{}) { // the run used no encryption
 		run.Parameters["key"], run.Parameters["roster"] = "", ""
 	}
 	return run
@@ -229,7 +230,7 @@ func (r Run) floor() float64 { return ledger.Rules(r.Rules).Score(ledger.Account
 type Result struct {
 	Run      Run
 	Accounts []Account     // sorted by rank, then id; withheld scores come last
-	Labels   ledger.Labels // see ReadLabels
+	Labels   ledger.Labels // outcomes of investigations; see ReadLabels
 	Limits   Limits
 	Folder   string // data folder, which may contain reasons.csv; set by Read
 
@@ -238,7 +239,7 @@ type Result struct {
 	// commands are run outside that file's folder.
 	RunFolder, ReportFolder, Config string
 
-	ledger    *ledger.Ledger                // in compact form; Payments is never nil
+	ledger    *ledger.Ledger                // the bank's data in compact form; its Payments field is never nil
 	network   *network                      // graph built from ledger
 	previous  *previous                     // earlier run to compare with; nil unless Follow was called
 	unmatched func(folder string) disk.File // builds unmatched.csv; nil unless the result is from Joint
@@ -247,8 +248,8 @@ type Result struct {
 
 	withheldRanks []int // sorted RankAlone values of the accounts with withheld scores
 
-	// book returns the payment index, and work the alerts and cases. Both compute their result on
-	// first use.
+	// book returns the payment index, and work returns the alerts and cases. Both compute their
+	// result on first use.
 	book func() *book
 	work func() *casework
 
@@ -362,8 +363,8 @@ func Size(accounts int) int64 {
 	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(topCount(accounts)) + 250*int64(accounts)
 }
 
-// Write writes the files listed by [Paths], plus unmatched.csv for a joint run, to dir with
-// owner-only permissions. Existing files are replaced only after all new ones are complete.
+// Write writes the files returned by [Result.Files] to dir with owner-only permissions. Existing
+// files are replaced only after all new ones are complete.
 func (r *Result) Write(dir string) error {
 	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
 }
@@ -376,8 +377,8 @@ func (r *Result) Files(folder string) []disk.File {
 	run := r.Run
 	run.DataFolder = relativePath(r.RunFolder, r.Folder)
 	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: run.marshal()}}
-	// Write the alerts recorded by Freeze before cases.csv. Freeze does nothing once cases.csv
-	// exists, so in the opposite order an interruption could lose them.
+	// Write the alerts that [Result.Freeze] recorded before writing cases.csv. Freeze does nothing
+	// once cases.csv exists, so in the opposite order an interruption could lose the alerts.
 	if r.own.state == stateRecorded {
 		path := filepath.Join(folder, r.Run.FileName(FrozenFile))
 		list = append(list, disk.File{Path: path, Data: marshal(r.own.frozen)})

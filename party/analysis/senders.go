@@ -12,7 +12,7 @@ import (
 
 const (
 	namedSenders = 2   // maximum number of payers or payees to name; larger groups get a count
-	nearlyAll    = 0.9 // an account above this share of the total is named even in a larger group
+	nearlyAll    = 0.9 // share of a group's total above which an account is named regardless of namedSenders
 )
 
 // sendersFact describes a's payments with the accounts that may have passed risk to it. These
@@ -74,7 +74,8 @@ func (x explainer) senders(a Account, foreign bool) endpoints {
 	all := make(endpoints)
 	for t := range x.network.ties(int(a.number)) {
 		isForeign := t.other >= len(x.ledger.Accounts)
-		included := a.Local || a.Withheld || !x.network.isUnconfirmed(t.edge) // local scores need no confirmation
+		// Unconfirmed edges add nothing to a joint score. They are kept if a has no joint score.
+		included := a.Local || a.Withheld || !x.network.isUnconfirmed(t.edge)
 		if isForeign == foreign && included {
 			all[x.origin(a, t.edge)] = true
 		}
@@ -82,7 +83,7 @@ func (x explainer) senders(a Account, foreign bool) endpoints {
 	return all
 }
 
-// itemize describes how much account a received and paid in the given rows, larger total first.
+// itemize describes the amounts that the account received and paid in rows, larger total first.
 func (x explainer) itemize(a Account, rows []ledger.Payment) string {
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
 	balance := 0.0

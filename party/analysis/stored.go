@@ -101,7 +101,8 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 	run.Rules.Absent = run.Absent
 	reader.Dir = cache.Dir(data)
 	l, err := reader.Ledger(input, ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
-	if err == nil && l.CheckPeriods() != nil { // the demo merges the built-in example's periods into one
+	// Merge the periods into one, as "riskprop demo" does for its built-in example.
+	if err == nil && l.CheckPeriods() != nil {
 		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
 	}
 	if err != nil {
@@ -115,8 +116,8 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 	return l, data, nil
 }
 
-// capacityOf returns the configured number of open alerts that "riskprop monthly" recorded in the
-// data folder, or 0 if there is none.
+// capacityOf returns the soft limit on open alerts, or 0 if there is none. "riskprop monthly"
+// records this limit in the data folder.
 func capacityOf(data string) int {
 	record, _ := store.PeekRecord(data) // the record is optional, and "riskprop monthly" reports a corrupt one
 	return max(record.Alerts, 0)
@@ -181,8 +182,9 @@ func readStored(path string) (Run, []ledger.Score, error) {
 	return run, scores, err
 }
 
-// checkBasis checks the "g" and "basis" columns of scores.csv. With the neighbourhood method, each
-// score must follow from its g. The number of scores marked as joint must equal run.Opened.
+// checkBasis checks the "g" (neighbourhood risk) and "basis" columns of scores.csv. With the
+// neighbourhood method, each score must match the one recomputed from g. The number of scores
+// marked as joint must equal run.Opened.
 func checkBasis(run Run, scores []ledger.Score) error {
 	const tolerance = 0.001 // a spreadsheet may have rounded to four decimals
 	joint := 0

@@ -37,9 +37,9 @@ func (r *Result) gain(a Account) int {
 	return max(0, r.placeAlone(a)-a.Rank)
 }
 
-// Story illustrates the benefit of the joint run. Of the top ten open alerts that have a joint
-// score and are on the [New] list, it describes the one whose rank rose most. It returns "" if none
-// rose.
+// Story illustrates the benefit of the joint run by describing the alert whose rank rose most. It
+// considers the top ten open alerts that are [New], have a joint score and are not
+// [Entry.LocalOnly]. It returns "" if none rose.
 func (r *Result) Story() string {
 	var first []Account
 	for _, a := range r.work().Alerts {

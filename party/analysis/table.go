@@ -47,7 +47,8 @@ type Account struct {
 // List identifies one of an analyst's two work lists.
 type List string
 
-// An account is New if propagation at least doubled its score. Otherwise it is Known: its risk was
+// An account is New if propagation at least doubled its score. With the neighbourhood method, the
+// score must also be at least twice [Account.Self]. Otherwise the account is Known: its risk was
 // already visible.
 const (
 	Known List = "known"
@@ -127,7 +128,7 @@ func placesOf(l *ledger.Ledger, scores []ledger.Score) (places []place, ranked i
 		byID[i] = i
 	})
 	slices.SortFunc(byID, func(a, b int) int { return places[a].account - places[b].account })
-	taken := make([]int, len(joint)+1) // rows assigned so far per rank; withheld scores come last
+	taken := make([]int, len(joint)+1) // number of rows assigned to each rank; the last entry counts withheld scores
 	for _, i := range byID {
 		first := cmp.Or(places[i].rank, len(joint)+1) - 1
 		places[i].row = first + taken[first]
@@ -147,7 +148,7 @@ func indexOf(l *ledger.Ledger, id string, hint int) (int, bool) {
 // list classifies a as New or Known. Its score must not be withheld.
 func (a *Account) list() List {
 	before := a.Initial
-	if a.neighbourhood { // the neighbourhood method slightly raises even a score of 0
+	if a.neighbourhood { // this method raises even an isolated account's score of 0, so discount that rise
 		before = max(before, a.Self)
 	}
 	if a.Rise() > 0 && a.Final >= 2*before {
@@ -156,10 +157,10 @@ func (a *Account) list() List {
 	return Known
 }
 
-// split divides a.Final into Self, OwnBank and OtherBanks, given the contributions of the account
-// itself (self) and of the whole bank (alone). A tiny remainder is treated as rounding error from
-// the encrypted computation instead of being attributed to other banks. The tolerance is the
-// constant exactness, or up to alertExactness with alert_share.
+// split divides a.Final into Self, OwnBank and OtherBanks. The self and alone arguments are the
+// contributions of the account and of the whole bank. A remainder below exactness is treated as
+// rounding error from the encrypted computation, and is not attributed to other banks. With
+// alert_share, this tolerance can reach alertExactness.
 func (a *Account) split(self, alone float64) {
 	a.Self = self
 	a.OwnBank = round(alone - self)
@@ -177,9 +178,9 @@ func (a *Account) split(self, alone float64) {
 	}
 }
 
-// clampParts corrects the components of a score that is local or does not exceed this bank's own
-// contribution (inside), as can happen with noise. It sets OtherBanks to 0 and assigns the score
-// first to Self and then to OwnBank, so that no component is negative.
+// clampParts keeps the components of a score from being negative. It applies if the score is local,
+// or if it does not exceed this bank's contribution (inside), as can happen with noise. It sets
+// OtherBanks to 0 and assigns the score first to Self and then to OwnBank.
 func (a *Account) clampParts(self, inside float64) {
 	if a.Withheld || (!a.Local && a.Final >= inside+exactness) {
 		return
@@ -244,7 +245,7 @@ func (r ranking) of(score float64) (rank, lower int) {
 	x := quantize(score)
 	lower, _ = slices.BinarySearch(r, x)
 	rest := r[lower:]
-	if len(rest) > 1 && rest[1] > x { // no tie
+	if len(rest) > 1 && rest[1] > x { // there is no tie, so shorten the second search
 		rest = rest[:1]
 	}
 	equal, _ := slices.BinarySearch(rest, math.Nextafter(x, math.Inf(1)))

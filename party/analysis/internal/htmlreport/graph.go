@@ -17,7 +17,7 @@ import (
 
 const (
 	drawnArrows = 40   // soft limit on the arrows in a graph; see [Network.majorLinks]
-	frameWidth  = 1310 // preferred maximum width in pixels; fits five columns of nodes, shown at about 90%
+	frameWidth  = 1310 // preferred maximum graph width in pixels; fits five node columns, displayed at about 90% scale
 )
 
 // Network holds the accounts and payments of a case, as input to [Draw].
@@ -49,7 +49,7 @@ type Node struct {
 	Title        string // full name, if Name is abbreviated
 	Faded        bool   // draw the node's arrows thin and pale, regardless of amount
 
-	sum bool // whether this is a summary node, for cash or an alert's remaining payers or payees
+	sum bool // whether the node summarizes cash or counterparties that are not drawn individually
 }
 
 // link is the total money flow from one node to another.
@@ -157,7 +157,7 @@ func (network Network) majorLinks(links []link) (drawn []link, omitted float64) 
 // links adds up the flows between each pair of nodes and sorts the totals, largest first.
 func (network Network) links() (links []link) {
 	type key struct {
-		from, to *Node // nil for a summary node
+		from, to *Node // ends of the link; nil represents a summary node
 		cash     bool
 	}
 	places := make(map[key]int)

@@ -45,8 +45,8 @@ func SetSuperseded(page []byte, by string) []byte {
 	return slices.Concat(page[:main.to], []byte(supersededBanner(by)), page[main.to:])
 }
 
-// SetLocalReason takes the HTML of a local report and replaces its explanation of why there is no
-// joint result with reason. It returns nil, false if page has no such explanation.
+// SetLocalReason returns a copy of page, the HTML of a local report, with a new reason why there is
+// no joint result. It returns nil, false if page has no reason to replace.
 func SetLocalReason(page []byte, reason string) ([]byte, bool) {
 	old, found := findElement(page, "span", localReasonID)
 	if !found {

@@ -36,7 +36,7 @@ var (
 	decisionsScript string
 )
 
-// First truncates ids to the few accounts that a case displays by name.
+// First returns the first few ids, which the report lists individually.
 func First(ids []string) []string { return ids[:prose.Listed(len(ids), 6)] }
 
 // Render executes the report's templates with data and returns the HTML. queries supplies the

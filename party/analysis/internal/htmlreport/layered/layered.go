@@ -29,8 +29,9 @@ type Layout struct {
 	Width, Height float64
 	Nodes         []Point // top left corner of each node
 
-	// Routes has an even number of points for each edge, from its source to its target. Each pair
-	// spans the gap between two layers; between pairs, the edge passes a layer horizontally.
+	// Routes holds the points along each edge, from source to target. The points come in pairs, one
+	// pair for each gap between layers. From one pair to the next, the edge runs horizontally
+	// through a layer.
 	Routes [][]Point
 }
 
