@@ -22,8 +22,8 @@ func formerQuota(metadata map[string]string) int64 {
 
 // Shrink releases unused storage, since the servers reserve each stream's quota in full. It lowers
 // the quotas of the given streams to their current size plus some headroom, and skips streams that
-// are already shrunk or have no quota. Calling [Prepare] with a non-zero Quota undoes it. Only the
-// operator can call Shrink.
+// are already shrunk or have no quota. Calling [Prepare] with a non-zero Quota undoes it. Shrink
+// requires the operator's permissions.
 //
 // Concurrent writes are safe: under DiscardNew, a server does not delete messages to meet a lower
 // limit.

@@ -37,8 +37,8 @@ type Contents struct {
 	Bytes    int64 // total size of the message payloads
 }
 
-// ReadSnapshot reads an entire snapshot of one of a log's streams. The optional callback each
-// receives every record that passes [bus.CheckRecord]. A record's Data is valid only until the
+// ReadSnapshot reads an entire snapshot of one of a log's streams. If the callback is not nil, it
+// is called for every record that passes [bus.CheckRecord]. A record's Data is valid only until the
 // callback returns. The error wraps [ErrSnapshot] if the snapshot is damaged, is missing a message,
 // or belongs to another stream.
 func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) (Contents, error) {

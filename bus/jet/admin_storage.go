@@ -6,8 +6,8 @@ import (
 )
 
 // explainStorage adds the log's storage requirement to err if the servers refused a stream for lack
-// of space. It cannot report the available space, which servers do not tell their clients. The new
-// error wraps syscall.ENOSPC, and the string alternative is appended to its remedy.
+// of space. Servers do not tell clients how much space is available. The new error wraps
+// syscall.ENOSPC. The alternative argument is appended to the error's remedy.
 func (o *operator) explainStorage(err error, alternative string) error {
 	const mb = 1_000_000
 	parts, heads := max(0, o.partsConfig("").MaxBytes), max(0, o.headsConfig("").MaxBytes)

@@ -29,7 +29,7 @@ type LogConfig struct {
 	Auditors []string // auditor names; auditors have read-only access
 	Quota    int64    // byte limit on each member's parts stream; 0 keeps existing limits
 	NewQuota int64    // byte limit for new parts streams if Quota is 0; 0 means unlimited
-	Previous Stored   // optional earlier log whose server placement a new log inherits
+	Previous Stored   // earlier log, if any; a new log inherits its placement settings
 	Owner    *Owner   // owning consortium, recorded in the metadata of new streams; may be nil
 	Borrowed bool     // the connection belongs to the application; see Config.Borrowed
 
@@ -70,7 +70,8 @@ type StreamState struct {
 	Member   string // member whose records the stream holds; empty for the common stream
 	Replicas int
 	// Behind is the number of replicas that lag behind the leader and so cannot take over. For the
-	// common stream, Check reports the highest count among the stream and its readers' consumers.
+	// common stream, Check also counts each reader's lagging consumer replicas, and reports the
+	// maximum.
 	Behind   int
 	Leader   string // name of the server that leads the stream; empty without a cluster
 	Messages uint64
@@ -78,14 +79,14 @@ type StreamState struct {
 	Quota    int64  // upper limit on Bytes, or -1 if unlimited
 
 	Created time.Time
-	First   time.Time // when the first message was stored; precedes Created in a recovered stream
+	First   time.Time // when the first message was stored; precedes Created if old messages were recovered
 	Last    time.Time // when the last message was stored
 
 	FormerQuota int64 // the quota before Shrink; 0 unless the stream is shrunk
 }
 
-// Reserves reports whether the stream has a quota, for which the servers reserve storage, and
-// [Shrink] has not yet been applied to it.
+// Reserves reports whether the stream has a quota and has not been shrunk by [Shrink]. The servers
+// reserve storage for the whole quota.
 func (s StreamState) Reserves() bool { return s.Quota > 0 && s.FormerQuota == 0 }
 
 // AlmostFull reports whether the stream has used at least 80% of its quota. It is false for a
@@ -96,8 +97,8 @@ func (s StreamState) AlmostFull() bool {
 
 // Prepare creates a log's missing streams and consumers, and updates any whose configuration
 // differs from cfg. It can therefore add a member to a live log, and change the quotas and the
-// number of replicas. A member that is no longer listed keeps its streams. Only the operator can
-// call Prepare.
+// number of replicas. A member that is no longer listed keeps its streams. Prepare requires the
+// operator's permissions.
 //
 // The error wraps a *ConfigError for the first stream or consumer that the server refuses to
 // update. It wraps [ErrLimit] if the account's limits are too low, and [syscall.ENOSPC] if the
@@ -118,8 +119,9 @@ func (o *operator) prepare(ctx context.Context) error {
 	if err := o.checkNames(ctx, cfg.streamNames()...); err != nil {
 		return err
 	}
-	// Rewrite the streams' metadata first, so that a full disk is detected early. If the disk is
-	// full, recreating a stream that the server failed to load would delete the stream's files.
+	// Detect a full disk early by making a standalone server rewrite the streams' metadata. If the
+	// disk is full, recreating a stream that the server failed to load would delete the stream's
+	// files.
 	if err := o.rewriteStreams(ctx); err != nil {
 		return err
 	}
@@ -262,9 +264,9 @@ func (o *operator) retryStream(ctx context.Context, stream string, do func(conte
 	return nil
 }
 
-// advise adds repair instructions to err if it is a transient error on the common stream that
-// outlasted the retries. Such an error can mean damage: a cluster elects no leader for a stream
-// whose messages are lost on all servers.
+// advise adds repair instructions to err if a request for the common stream kept failing with a
+// transient error. The stream may then be damaged: a cluster elects no leader for a stream whose
+// messages are lost on all servers.
 func (o *operator) advise(stream string, err error) error {
 	if stream != o.want.Name || !transient(err) || errors.Is(err, ErrLimit) {
 		return err

@@ -59,8 +59,8 @@ func PrepareTrial(ctx context.Context, nc *Conn, cfg LogConfig) (fallback string
 	return p.Cause, o.adviseTrial(ctx, o.prepare(ctx))
 }
 
-// adviseTrial adapts the advice in a storage or account limit error for a trial, to which the
-// commands for managing a consortium do not apply. It returns other errors unchanged.
+// adviseTrial rewrites the remedy of a storage or account limit error, because the usual commands
+// for managing a consortium do not apply to a trial. It returns other errors unchanged.
 func (o *operator) adviseTrial(ctx context.Context, err error) error {
 	p, explained := errors.AsType[*Problem](err)
 	if !explained || !(errors.Is(err, errTooLarge) || errors.Is(err, ErrLimit)) {
@@ -103,8 +103,8 @@ func (o *operator) keepTrialReplicas(ctx context.Context) error {
 // refuses to delete another owner's log.
 //
 // A real consortium may have chosen a log name that looks like a trial name. If cfg.Owner is nil,
-// DeleteTrial therefore refuses a log that was created under an invitation or holds a session other
-// than the given one. Session IDs that start with "note-" are ignored.
+// DeleteTrial therefore refuses a log that was created under an invitation. It then also refuses a
+// log with any session ID that neither equals session nor starts with "note-".
 func DeleteTrial(ctx context.Context, nc *Conn, cfg LogConfig, session string) (size int64, err error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

@@ -37,9 +37,9 @@ const (
 )
 
 // Verify makes every replica of the named streams read its messages, which verifies their
-// checksums. Only headers are transferred. It scans the streams round-robin, newest batch first, so
-// a scan cut short by a deadline is still useful. It needs one temporary consumer, and only the
-// operator can call it.
+// checksums. Only headers are transferred. Verify scans the streams round-robin, newest batch
+// first, so a scan cut short by a deadline is still useful. It uses one temporary consumer at a
+// time and requires the operator's permissions.
 //
 // If a replica cannot read a message, the error is a [*Problem] that wraps [ErrDamaged] and names
 // the server. Any other error means that no damage was found, but the scan is incomplete. If the
@@ -89,7 +89,7 @@ type verifier struct {
 	scans          []*scan
 	damage, behind map[string]string // descriptions of unreadable messages and of replica lag, by server name
 	commonDamaged  bool              // whether damage was found in the common stream
-	unavailable    error             // first warning about an offline server, account limit or permission
+	unavailable    error             // first warning about an offline server, account limit or denied request
 	failed         error             // first error, other than a warning, that left the scan incomplete
 }
 
@@ -98,7 +98,7 @@ type scan struct {
 	stream   string
 	replicas int
 	servers  []string // running servers that hold a replica, leader first
-	// last is the highest sequence number still to be scanned, or 0 if there is none.
+	// last is the highest sequence number still to be scanned, or 0 if nothing remains.
 	last uint64
 }
 
@@ -121,8 +121,7 @@ func (v *verifier) leader(c *jetstream.ClusterInfo) string {
 }
 
 // plan records in s which running servers hold the stream. On the first call it also records the
-// stream's last sequence number. The parameter ready is the deadline for waiting for replicas to
-// catch up.
+// stream's last sequence number. It waits for lagging replicas until the given deadline.
 func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 	offline := func(r *jetstream.PeerInfo) bool {
 		return r.Offline || r.Active > scanSilence || (r.Active == 0 && !r.Current)
@@ -176,8 +175,9 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 			left = slices.Delete(left, i, i+1)
 			var lost uint64
 			lost, err = v.firstLost(ctx, consumer.Config.DeliverSubject, first, s.last)
-			// A follower that has not received the message yet is lagging, not damaged. The leader
-			// can report a follower as up to date while that follower is still copying the stream.
+			// If a follower has not yet received the missing message, it is lagging, not damaged.
+			// The leader can report a follower as up to date while that follower is still copying
+			// the stream.
 			if server != s.servers[0] && lost >= first+consumer.NumPending {
 				v.behind[server] = fmt.Sprintf("the server %q has not caught up with %s", server, s.stream)
 			} else if lost > 0 {
@@ -197,8 +197,8 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 	return fmt.Errorf("the cluster did not place a consumer on the servers %q", left)
 }
 
-// createScanConsumer creates a consumer on a replica chosen by the cluster. Once subscribed to, the
-// consumer delivers one batch of messages. The parameter first is the starting sequence number.
+// createScanConsumer creates a consumer on a replica chosen by the cluster. The consumer sends its
+// subscriber one batch of messages, starting at the given sequence number.
 func (v *verifier) createScanConsumer(
 	ctx context.Context, stream string, first uint64,
 ) (*jetstream.ConsumerInfo, error) {
@@ -226,7 +226,7 @@ func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last
 	if err != nil {
 		return 0, translate(err)
 	}
-	defer sub.Unsubscribe() // fails only on a closed connection, which has no subscriptions
+	defer sub.Unsubscribe() // fails only if the subscription is already closed or draining
 	for next, idle := first, 0; next <= last; {
 		var m *nats.Msg
 		select {
@@ -236,7 +236,7 @@ func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last
 		case <-ctx.Done():
 			return 0, ctx.Err()
 		}
-		var delivered, passed uint64 // consumer and stream sequence numbers reached before m
+		var delivered, passed uint64 // last consumer and stream sequence numbers before message m
 		meta, err := m.Metadata()
 		if err == nil {
 			delivered = meta.Sequence.Consumer - 1

@@ -200,8 +200,8 @@ func Watch(
 }
 
 // nextCheckInterval returns the interval until Watch's next check. If the log is idle, no heads are
-// missing and err is nil, it doubles pause, the previous interval, up to idleCheckInterval.
-// Otherwise it returns checkInterval.
+// missing and err is nil, it doubles the previous pause, up to idleCheckInterval. Otherwise it
+// returns checkInterval.
 func nextCheckInterval(pause time.Duration, before, now map[string]Progress, err error) time.Duration {
 	idle := err == nil && maps.Equal(before, now)
 	for _, p := range now {
@@ -244,9 +244,9 @@ func (o *operator) repair(ctx context.Context, due map[string]int) (mended bool,
 // heads stream. Readers ignore the duplicates.
 //
 // This defends against a malicious member that blocks another member's heads. The server uses a
-// message header to track how far it has copied each source stream. A member can forge that header,
-// because the server fails to reject it when it follows certain other headers. The new copy has a
-// random name, so nobody can forge a header for it in advance. The log shows who wrote a forged
+// message header to track how far it has copied each source stream. A member can forge that header
+// by placing it after certain other headers, where the server fails to reject it. The new copy has
+// a random name, so nobody can forge a header for it in advance. The log shows who wrote a forged
 // header.
 func Retake(ctx context.Context, nc *Conn, cfg LogConfig, member string) error {
 	o, err := newOperator(ctx, nc, cfg)

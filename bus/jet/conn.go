@@ -10,7 +10,7 @@ import (
 )
 
 // The delay between attempts to connect to the same server grows by reconnectWait each time, up to
-// longestWait. Otherwise a party whose access was revoked would flood the servers' logs.
+// longestWait. This keeps a party whose access was revoked from flooding the servers' logs.
 const (
 	reconnectWait = 250 * time.Millisecond
 	longestWait   = 10 * time.Second

@@ -9,7 +9,7 @@ import (
 
 // certificateOffer is the response to a server's request for a client certificate.
 type certificateOffer struct {
-	certificate *tls.Certificate // nil if no certificate was sent
+	certificate *tls.Certificate // the certificate that was sent, or nil
 	err         error            // error from loading the configured certificate
 }
 

@@ -23,8 +23,8 @@ import (
 // handshake.
 const dialTimeout = 5 * time.Second
 
-// Errors that explain why Dial cannot use a server. For each server whose failure has one of these
-// causes, Dial's error wraps it together with the client library's error.
+// These errors explain why Dial cannot use a server. Dial wraps them together with the client
+// library's errors.
 var (
 	// ErrUnreachable means that the connection failed or the server did not respond.
 	ErrUnreachable = errors.New("cannot reach the server: check that it is running and that the address is right")
@@ -61,8 +61,8 @@ type Credentials struct {
 	User   string // user name if Secret returns a password; empty for a token
 	Source string // file or variables that supplied the login; empty if the party's own key is used
 
-	// SharedAccount means that all parties use the NATS account that holds the streams. If Source
-	// is empty and a server rejects the party's key, the party then connects anonymously.
+	// SharedAccount means that all parties use the NATS account that holds the streams. In this
+	// mode, if Source is empty and a server rejects the party's key, Dial retries anonymously.
 	SharedAccount bool
 	AllowNonTLS   bool // allow nats:// for non-loopback addresses
 	Discover      bool // if only one server is configured, also reconnect to the servers it advertises
@@ -108,7 +108,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		nats.IgnoreAuthErrorAbort(), // a server being reconfigured may briefly reject the login
 		func(o *nats.Options) error {
 			o.CustomDialer = securingDialer{o.CustomDialer, d}
-			o.Secure = scheme != "nats" // even if Secure is false, the server may require TLS
+			o.Secure = scheme != "nats" // a nats:// server may still require TLS
 			o.TLSConfig = d.tlsConfig(nil)
 			o.RootCAsCB = c.roots
 			return nil
@@ -175,12 +175,12 @@ func CertificateEnd(ctx context.Context, server string, c Credentials) (time.Tim
 	return state.PeerCertificates[0].NotAfter, nil
 }
 
-// roots returns the configured root certificates. As in package tls, nil selects the system roots,
-// which are loaded only once.
+// roots returns the configured root certificates, or nil if there are none. Package tls then uses
+// its cached system roots.
 func (c Credentials) roots() (*x509.CertPool, error) { return readRoots(c.CA) }
 
-// noSystemRoots reports whether the system trusts no CA. On macOS and Windows, which verify
-// certificates themselves, the system's pool never equals an empty one.
+// noSystemRoots reports whether the system trusts no CA. It returns false on macOS and Windows,
+// where the operating system verifies certificates.
 func noSystemRoots() bool {
 	roots, err := x509.SystemCertPool()
 	return err == nil && roots.Equal(x509.NewCertPool())
@@ -222,7 +222,7 @@ func reconnectError(nc *nats.Conn) error {
 const caAdvice = "for a private CA, the operator must run riskprop invite --ca FILE " +
 	"(without an invitation, set ca in the configuration)"
 
-// explain wraps err, the failure of the latest connection attempt, with its cause, if known.
+// explain adds the cause, if known, to the error from the latest connection attempt.
 func (d *dialer) explain(err error) error {
 	var certificate *tls.CertificateVerificationError
 	var header tls.RecordHeaderError
@@ -266,8 +266,8 @@ func (d *dialer) explain(err error) error {
 	return fmt.Errorf("%w (%w)", meaning, err)
 }
 
-// dialer opens network connections for the client library. Until its established method is called,
-// cancelling the context passed to [Dial] closes those connections.
+// dialer opens network connections for the client library. Until the initial connection is
+// established, cancelling the context passed to [Dial] closes those connections.
 type dialer struct {
 	scheme      string
 	servers     []string // configured server URLs
@@ -282,7 +282,7 @@ type dialer struct {
 	verified atomic.Bool                      // the latest attempt negotiated TLS 1.3 with a valid certificate
 	heard    atomic.Bool                      // the client library received data in the latest attempt
 	failure  atomic.Pointer[error]            // why the latest reconnect failed before the server's INFO line
-	offer    atomic.Pointer[certificateOffer] // nil unless a client certificate was requested in the latest attempt
+	offer    atomic.Pointer[certificateOffer] // reply to a client certificate request in the latest attempt, or nil
 }
 
 func (d *dialer) tlsConfig(roots *x509.CertPool) *tls.Config {

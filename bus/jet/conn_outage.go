@@ -89,9 +89,9 @@ func (u *pendingHeads) add(subject string) {
 	u.heads[subject] = time.Now()
 }
 
-// oldestOverdue returns the write time of the oldest pending head that matches filter and is older
-// than maxBehind, or the zero time. It first stops tracking heads whose subjects are in the set
-// seen. The caller must have read to the end of the log.
+// oldestOverdue stops tracking the heads for which seen[subject] is true. It then returns the write
+// time of the oldest head that matches filter and is older than maxBehind, or the zero time. The
+// caller must have read to the end of the log.
 func (u *pendingHeads) oldestOverdue(filter string, seen map[string]bool) (first time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -127,8 +127,8 @@ func (l *Log) Outage() (Outage, bool) {
 	if err := connectionLimitError(l.nc.LastError()); !connected && err != nil {
 		present.Err = err
 	}
-	// An outdated server may be causing the outage. New checked the version only of the server that
-	// it was connected to at the time.
+	// An outdated server may be causing the outage. The client may have switched servers since New
+	// checked the version.
 	if version := l.nc.ConnectedServerVersion(); out && version != "" {
 		if old := versionProblem(version, l.cfg.APIPrefix == MemberAPIPrefix, InCluster(l.nc)); old != nil {
 			present.Err = fmt.Errorf("%w (%w)", old, present.Err)
@@ -144,7 +144,7 @@ func (l *Log) Connected() bool {
 	return !out
 }
 
-// Current reports whether Tail is waiting at the end of the log. Unlike [Log.Connected], it is also
-// false while Tail runs a callback, resumes after an outage, or receives a replay of old heads
-// requested by another process of the same party.
+// Current reports whether Tail is waiting at the end of the log. Unlike [Log.Connected], it is
+// false while Tail runs a callback or resumes after an outage. It is also false while old heads are
+// being replayed for another process of the same party.
 func (l *Log) Current() bool { return l.idleOn.Load() == l.reconnects()+1 && l.Connected() }

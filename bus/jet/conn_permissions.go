@@ -18,8 +18,8 @@ type permission struct {
 	effect    string // consequence if an optional permission is missing; empty if it is required
 }
 
-// CheckPermissions returns a problem for each permission that a log's parties need and nc's login
-// does not have. The problems wrap [ErrDenied].
+// CheckPermissions tests whether nc's login has the permissions that a log's parties need. It
+// returns a problem, which wraps [ErrDenied], for each missing permission.
 //
 // A login may not be allowed to query its own permissions, so the check actually publishes or
 // subscribes to each subject. Call it only before the log is created, since these probes could
@@ -46,8 +46,8 @@ func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []
 	return problems, nil
 }
 
-// MayReceive reports whether nc's login may subscribe to its inboxes. If the connection is lost, it
-// returns true and lets the next request report the error.
+// MayReceive reports whether nc has permission to subscribe to its reply subjects. If the
+// connection is lost, MayReceive returns true and lets the next request report the error.
 func MayReceive(nc *Conn) bool {
 	allowed, _ := permission{subject: nc.NewInbox() + ".*", subscribe: true}.try(nc)
 	return allowed
@@ -60,7 +60,8 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 	}
 	for _, member := range cfg.Members {
 		for _, part := range []string{"head", "0"} {
-			at, _ := l.placeOf("risk.trial.propagate.0.all." + member + "." + part) // Prepare refuses invalid names
+			// An invalid member name is ignored here, because Prepare reports it later.
+			at, _ := l.placeOf("risk.trial.propagate.0.all." + member + "." + part)
 			kind, _, _ := strings.Cut(at.subject, ".")
 			all = append(all, permission{subject: at.subject, pattern: kind + ".>"},
 				api("DIRECT.GET", at.stream+"."+at.subject))
@@ -97,7 +98,7 @@ func (p permission) try(nc *Conn) (allowed bool, err error) {
 		if sub, err = nc.SubscribeSync(p.subject); err == nil {
 			err = sub.Unsubscribe()
 		}
-	} else { // the header keeps another application's stream from storing the message
+	} else { // require a nonexistent stream, so that no other application's stream stores the probe
 		header := nats.Header{jetstream.ExpectedStreamHeader: {"no.stream"}}
 		err = nc.PublishMsg(&nats.Msg{Subject: p.subject, Header: header})
 	}

@@ -18,17 +18,18 @@ import (
 // cannot reach the server, causes ErrUnreachable instead.
 var ErrProxy = errors.New("cannot use the proxy")
 
-// Proxy selects an HTTP proxy, through which tls:// and wss:// connections are tunnelled with
-// CONNECT. The zero value means none. The functions are called for each connection.
+// Proxy selects an HTTP proxy, through which connections are tunnelled with CONNECT. Loopback
+// nats:// connections bypass it. The zero value means no proxy. URL and CA are called anew for each
+// connection.
 type Proxy struct {
-	// URL returns the http:// or https:// proxy for a server's host:port, or nil for none. A user
-	// and password in it are sent with Basic authentication.
+	// URL returns the http:// or https:// proxy for a server's host:port, or nil for none. Any
+	// credentials in the URL are sent with Basic authentication.
 	URL func(server string) (*url.URL, error)
 	// CA returns the root certificates of an https:// proxy in PEM. If nil, the system roots are
 	// used.
 	CA func() ([]byte, error)
-	// Optional also permits direct connections. For tls://, the direct route is tried before the
-	// proxy; for wss://, the proxy is tried first.
+	// Optional also permits direct connections. For wss://, the proxy is tried first; otherwise the
+	// direct route is tried first.
 	Optional bool
 }
 
@@ -75,7 +76,7 @@ func (p Proxy) secure(conn net.Conn, proxy *url.URL) (net.Conn, error) {
 		return client, nil
 	case isNetworkError(err):
 		return nil, proxyDown(proxy, err)
-	default: // do not wrap err, or a certificate error would be attributed to the NATS server
+	default: // wrapping err would blame the NATS server for the proxy's certificate
 		return nil, fmt.Errorf("%w %s: %v: check its CA (proxy_ca), or use http:// if it does not use TLS",
 			ErrProxy, proxyName(proxy), err)
 	}

@@ -22,7 +22,7 @@ func (l *Log) explain(ctx context.Context, err error) error {
 		p := problem("the server has no JetStream, and cannot reach a server that has it",
 			"start it with nats-server -js, or connect to the servers that store the log; "+
 				"for a leaf node, see docs/nats.md")
-		if l.cfg.RetryFor == Forever || InCluster(l.nc) { // the JetStream servers may return, so allow retries
+		if l.cfg.RetryFor == Forever || InCluster(l.nc) { // allow retries, since JetStream may become available again
 			p.wraps = []error{err}
 		}
 		return p
@@ -50,8 +50,8 @@ func (l *Log) lacksJetStream(ctx context.Context) bool {
 }
 
 // checkImports diagnoses a member's "no responders" error. It returns an error if the member is
-// logged in to the NATS account that holds the log, where MemberAPIPrefix is not imported. It
-// avoids requests that the server forbids, since they would look like an attack in the server's
+// logged in to the log's own NATS account, which does not import MemberAPIPrefix. It checks the
+// member's permissions first, since a forbidden request would look like an attack in the server's
 // log.
 func (l *Log) checkImports(ctx context.Context) error {
 	m, err := l.nc.RequestWithContext(ctx, AskServer, nil)
@@ -65,7 +65,7 @@ func (l *Log) checkImports(ctx context.Context) error {
 		return nil
 	}
 	if _, err := l.nc.RequestWithContext(ctx, l.api(call), nil); !errors.Is(err, nats.ErrNoResponders) {
-		return nil // the prefixed API may work through a subject mapping instead of an import
+		return nil // MemberAPIPrefix may work through a subject mapping instead of an import
 	}
 	var stream jetstream.StreamInfo
 	if m, err = l.nc.RequestWithContext(ctx, direct, nil); err != nil || readAnswer(m.Data, &stream) != nil {

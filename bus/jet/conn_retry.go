@@ -49,13 +49,13 @@ type silenceTimer struct {
 }
 
 // failOverIfSilent records a failed request, and switches servers if requests have failed for
-// failoverTimeout. This is needed because a server can accept connections while cut off from the
-// servers that store the log. The connection is kept if it belongs to the application, if err wraps
-// ErrFull, or if Tail has recently received data, which shows that the server is not cut off.
+// failoverTimeout. Switching helps because a server can accept connections while cut off from the
+// servers that store the log. There is no switch if the application owns the connection, if err
+// wraps ErrFull, or if Tail has recently received data, which shows that the server is not cut off.
 func (l *Log) failOverIfSilent(s *silenceTimer, err error) {
 	heard := l.lastReceived.Load()
 	switch connection := l.reconnects(); {
-	case l.cfg.Borrowed: // the application owns the connection; reconnecting would fail its other requests
+	case l.cfg.Borrowed: // reconnecting would make the application's own requests fail
 	case s.since.IsZero(), s.connection != connection:
 		s.since, s.connection = time.Now(), connection
 	case heard != nil && time.Since(*heard) < maxSilence:
@@ -71,9 +71,9 @@ func (l *Log) persist(ctx context.Context, try func(context.Context) error, subj
 	return l.transfer(ctx, nil, func(ctx context.Context) (int, error) { return 0, try(ctx) }, subjects...)
 }
 
-// transfer is like persist, but each attempt first waits for capacity in w, which limits concurrent
-// transfers. try returns the size of the record transferred. Config.RetryFor is measured from the
-// first attempt and excludes time in transit.
+// transfer is like persist, but uses w to limit concurrent transfers: each attempt first waits for
+// capacity. The try function returns the size of the transferred record. Config.RetryFor is
+// measured from the first attempt and excludes network transit time.
 func (l *Log) transfer(
 	ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string,
 ) error {
@@ -116,7 +116,7 @@ func (l *Log) retry(
 		if last == nil || !timedOut {
 			last = err
 		}
-		if timedOut && w != nil { // allow for slow disks or slow links between the servers
+		if timedOut && w != nil { // raise the timeout, in case the servers' disks or links are slow
 			timeout = min(timeout*3/2, maxTryTimeout)
 		}
 		deadline = deadline.Add(max(0, time.Since(begun)-allowed))
@@ -139,8 +139,8 @@ func (l *Log) retry(
 	}
 }
 
-// explainTimeout adds the likely cause to err, the timeout of a request to subjects. If a write to
-// a standalone server times out, it suspects the disk, because a server whose store has failed does
+// explainTimeout adds a likely cause to the timeout error of a request to subjects. For a write to
+// a standalone server, the likely cause is the disk, because a server whose store has failed does
 // not acknowledge writes.
 func (l *Log) explainTimeout(err error, subjects []string) error {
 	write := len(subjects) > 0 && !strings.HasPrefix(subjects[0], l.api(""))
@@ -178,8 +178,8 @@ func (l *Log) attempt(
 	return l.explain(ctx, err)
 }
 
-// contextError returns the reason why ctx is done. If guard.watch cancelled it because of a
-// permission violation, the error wraps ErrDenied.
+// contextError returns the reason why ctx is done. The error wraps ErrDenied if ctx was cancelled
+// because of a permission violation.
 func contextError(ctx context.Context) error {
 	if cause := context.Cause(ctx); errors.Is(cause, nats.ErrPermissionViolation) {
 		return fmt.Errorf("%w: %w", ErrDenied, cause)
@@ -189,8 +189,8 @@ func contextError(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// transient reports whether a request that failed with err may succeed later, for example because
-// the connection is down, a cluster is electing a leader, or the reply was late or inconclusive.
+// transient reports whether a request that failed with err may succeed later. Examples of transient
+// failures are a lost connection, a leader election, and a late or inconclusive reply.
 func transient(err error) bool {
 	for _, target := range []error{
 		errAgain,

@@ -27,7 +27,7 @@ type link struct {
 	proxy   string       // proxy URL without credentials; empty for a direct connection
 	raw     net.Conn     // TCP connection or tunnel; nil if dialling failed
 	greeted *greetedConn // wraps raw to strip the plain-text INFO line; set only for tls://
-	tls     *tls.Conn    // nil unless this package, rather than nats.go, started TLS
+	tls     *tls.Conn    // TLS layer, if this package rather than nats.go started TLS
 	conn    net.Conn     // outermost connection layer: tls, greeted or raw
 	err     error        // why the attempt failed; if set, the connection is closed
 
@@ -66,8 +66,8 @@ func (t target) reach(ctx context.Context) link {
 
 // raceRoutes tries two routes to a server and returns the first link that connects. The fallback
 // route starts when the preferred route fails, or after headStart. If both fail, the error
-// describes both failures but wraps only the preferred route's error, so that the fallback never
-// determines whether a caller retries.
+// describes both failures. It wraps only the preferred route's error, so the fallback does not
+// affect whether a caller retries.
 func raceRoutes(ctx context.Context, preferred, fallback func(context.Context) link) link {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
