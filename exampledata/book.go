@@ -23,8 +23,8 @@ const noBank = -1
 type book []Folder
 
 // newBook returns a book whose files contain only headers. If labelled is true, each bank also gets
-// a labels file, an own_funds column for accounts and a kind column for transactions. The more
-// argument then names extra transaction columns.
+// a labels file, an own_funds column for accounts and a kind column for transactions. In that case,
+// any remaining arguments name extra transaction columns.
 func newBook(banks []string, labelled bool, more ...string) book {
 	b := make(book, len(banks))
 	for i, bank := range banks {
@@ -61,8 +61,8 @@ func (b book) open(bank, number, score int) account {
 }
 
 // pay appends a payment to the transactions file of each participating bank involved. A payment
-// within one bank is written once. kind must be empty if the book has no kind column. The more
-// argument holds the values of any extra columns.
+// within one bank is written once. kind must be empty if the book has no kind column. Any remaining
+// arguments fill the extra columns.
 func (b book) pay(period int, from, to account, cents int, kind string, more ...string) {
 	for i, bank := range [2]int{to.bank, from.bank} {
 		if bank == noBank || bank == len(b) || (i == 1 && bank == to.bank) {

@@ -14,8 +14,8 @@ const (
 
 // Size holds the dimensions and random seed of a generated [Network].
 type Size struct {
-	Banks    int // 3 to 31
-	Accounts int // total across the participating banks, at least 100
+	Banks    int // number of participating banks, 3 to 31
+	Accounts int // total accounts at the participating banks, at least 100
 	Seed     uint64
 }
 
@@ -48,9 +48,9 @@ type economy struct {
 	offices, hubs, firms, savings, people, launderers []int // account indices; offices pay pensions and benefits
 	ranks                                             zipf  // size distribution of the firms
 
-	// stable is the RNG for long-term relationships, such as a person's employer. Months reseeds it
-	// identically each month to reproduce them, so the number of values drawn from it must not
-	// depend on the main RNG. Generate sets stable to the main RNG.
+	// stable is the RNG for long-term relationships, such as a person's employer. World.Months
+	// reproduces these relationships by reusing the same seed each month, so the number of draws
+	// from stable must not depend on the main RNG. World.Generate sets stable to the main RNG.
 	stable  rng
 	dormant []int  // accounts without payments, unless a scheme uses them
 	rings   []ring // laundering schemes active in the current month
@@ -65,9 +65,9 @@ type rng struct{ *rand.Rand }
 // Detection is deliberately hard. Most launderers have wages, rent and friends like everybody else.
 // Honest people deposit cash, and cash-intensive firms pay their staff and owners from their
 // takings. Exchanges, large shops and employers connect everybody. Some illicit money comes from
-// non-participating banks, and it leaves through honest firms. The assumptions are in
-// economy_parameters.go. Loans, house sales, inheritances, taxes and firms owned by launderers are
-// not modelled.
+// non-participating banks. Launderers spend it through such banks, honest firms and exchanges. The
+// assumptions are in economy_parameters.go. Loans, house sales, inheritances, taxes and firms owned
+// by launderers are not modelled.
 //
 // All numbers are integers, so the same seed gives the same bytes on every 64-bit machine.
 func (w World) Generate(size Size) (*Network, error) {

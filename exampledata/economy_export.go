@@ -16,7 +16,7 @@ type Layout struct {
 	// positive, the chosen accounts get the label "reported" and score 1, and all other accounts
 	// get score 0.
 	Reported float64
-	Whole    bool   // apply Reported to whole schemes instead of individual accounts
+	Whole    bool   // if set, Reported selects whole schemes instead of individual accounts
 	Seed     uint64 // seed for choosing the reported accounts
 }
 

@@ -91,8 +91,8 @@ func (g *economy) runScheme(s shape, layers [][]int) {
 	}
 }
 
-// place funds a scheme with a cash deposit if seen is true, or else with a transfer from a
-// non-participating bank.
+// place funds a scheme. The money arrives as a cash deposit if the seen argument is true, and from
+// a non-participating bank otherwise.
 func (g *economy) place(day, to, cents int, seen bool) {
 	if seen {
 		g.deposit(day, to, cents)

@@ -19,7 +19,7 @@ type Month struct {
 
 // Series configures the consecutive months that [World.Months] generates.
 type Series struct {
-	Months     int     // 2 to 120
+	Months     int     // number of months, 2 to 120
 	Launderers float64 // fraction of accounts laundering each month, up to 0.1; 0 uses the World's value
 	Reported   float64 // fraction of launderers reported in each month except the last
 }

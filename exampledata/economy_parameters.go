@@ -8,7 +8,7 @@ type parameters struct {
 	// Population. Accounts with no other role belong to people.
 	Outside  int // extra accounts at non-participating banks, per 100 at participating ones
 	Firms    int // % of accounts held by firms; about 1 per 11 EU adults [Eurostat, business demography]
-	Savings  int // % of accounts that are savings accounts, used only by their owners
+	Savings  int // % of accounts that are personal savings accounts
 	PerHub   int // one hub, such as a crypto exchange, is created for every PerHub accounts
 	Employed int // % of people who earn wages
 	Pensions int // % of people on a pension or benefits; people with neither these nor wages are dependants
@@ -31,7 +31,7 @@ type parameters struct {
 	// financial transactions for anti-money laundering models, 2023 (arXiv 2306.16424).
 	Launderers int      // launderers per 1000 accounts
 	Ordinary   int      // % of launderers who also make ordinary payments
-	Placed     int      // % of schemes funded by cash deposits rather than from non-participating banks
+	Placed     int      // % of schemes funded with cash; the rest are funded from non-participating banks
 	AsWages    int      // % of payments between launderers that are declared as wages
 	OneBank    bool     // keep each scheme within one bank, unless that bank runs out of eligible accounts
 	Dirty      longTail // amount laundered per scheme

@@ -27,9 +27,9 @@ func TrialMonth(name string) Month {
 	return m
 }
 
-// coverOverdrafts ensures that no account at a participating bank ends a day overdrawn. On the
-// first day that an account would, it receives a transfer from a non-participating bank that covers
-// its largest overdraft of the month.
+// coverOverdrafts ensures that no account at a participating bank ends a day overdrawn. An account
+// receives a transfer from a non-participating bank on the day of its first overdraft. The transfer
+// covers the account's largest overdraft of the month.
 func (g *economy) coverOverdrafts() {
 	change := make([][days]int, len(g.accounts))
 	for _, c := range g.cash {

@@ -3,14 +3,14 @@
 // generates networks with labelled money launderers.
 //
 // [Story] generates the files of the example, which are embedded from the source tree. Each bank
-// has a folder with accounts.csv, transactions.csv and expected.csv. The latter contains the scores
-// after 3 iterations per period with δ = 0.8.
+// has a folder with accounts.csv, transactions.csv and expected.csv. The last file contains the
+// scores after 3 iterations per period with δ = 0.8.
 //
-// Accounts and transactions are generated from a seed with integer arithmetic only, so the same
-// seed gives the same bytes on every machine. The data do not describe real persons.
+// Amounts and initial scores are generated with integer arithmetic, so the same seed gives the same
+// bytes on every 64-bit machine. The data do not describe real persons.
 //
-// A program needs only [Folders] and [Folder], for example data. The rest is for riskprop's own
-// commands. Programs should use [riskprop/party/riskprop].
+// A program needs only [Folders] and [Folder], which provide the example. The rest is for
+// riskprop's own commands. Programs should use [riskprop/party/riskprop].
 package exampledata
 
 import (

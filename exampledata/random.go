@@ -10,16 +10,16 @@ const (
 	maxBanks   = 31
 	maxPeriods = 10_000
 
-	maxAccounts     = 1 << 24 // per bank; the most that a session supports
+	maxAccounts     = 1 << 24 // maximum accounts per bank that a session supports
 	maxTransactions = 1 << 30
 )
 
 // Config holds the dimensions and seed of the network that [Random] generates.
 type Config struct {
-	Banks        int    // 3 to 31
-	Accounts     int    // total number, spread evenly over the banks; 1 to 2^24 per bank
-	Transactions int    // total number, spread evenly over the periods; up to 2^30
-	Periods      int    // 1 to 10,000
+	Banks        int    // number of banks, 3 to 31
+	Accounts     int    // total accounts, spread evenly over the banks; 1 to 2^24 per bank
+	Transactions int    // total transactions, spread evenly over the periods; up to 2^30
+	Periods      int    // number of periods, 1 to 10,000
 	Seed         uint64 // the same seed gives the same network
 }
 

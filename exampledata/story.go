@@ -4,7 +4,7 @@ import "math/rand/v2"
 
 const (
 	storySeed     = 1
-	storyAccounts = 40 // per bank
+	storyAccounts = 40 // accounts per bank
 	storyPeriods  = 3
 	storyCash     = 900_000 // cents that the money mule deposits per period
 )

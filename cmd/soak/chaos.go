@@ -84,7 +84,7 @@ func (c *chaos) restart(ctx context.Context, target string, servers []*cluster.P
 }
 
 // disturbParty kills and restarts bank's party, deleting its results half of the time. Occasionally
-// the party stays down for longer than the others wait for it during decryption (--grace).
+// the party stays down for longer than the decryption grace period (--grace).
 func (c *chaos) disturbParty(ctx context.Context, bank string) {
 	away, forget := time.Second, c.random.IntN(2) == 0
 	if c.random.IntN(8) == 0 {

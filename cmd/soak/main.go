@@ -12,7 +12,7 @@
 // party loses its working directory, and half of the time its results too. It may stay down for
 // longer than the decryption grace period. A party that exits with status 1 is also restarted.
 // Sometimes two or all servers are killed at once, or one is frozen for a few seconds. As in
-// production, "riskprop log create --watch" forces a leader change when the log stalls.
+// production, "riskprop log watch" forces a leader change when the log stalls.
 //
 // The banks' links and the routes between servers are also throttled, cut or reset, for up to 30
 // seconds each. Finally, "log check" and "audit sessions" verify the log.
@@ -111,8 +111,8 @@ func (o options) run(ctx context.Context) error {
 }
 
 // useKey generates a key and runs up to o.Propagations propagations with it. If o.AlertShare is
-// set, one more propagation replaces the key generation. No propagation starts after the deadline
-// end. useKey returns the number of sessions with a correct result.
+// set, an extra propagation replaces the key generation. No propagation starts after the given
+// deadline. useKey returns the number of sessions with a correct result.
 func (o options) useKey(ctx context.Context, chaos *chaos, number int, end time.Time) (int, error) {
 	key := fmt.Sprintf("key-%d", number)
 	for i := 0; i <= o.Propagations; i++ {

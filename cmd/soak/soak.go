@@ -32,7 +32,7 @@ const (
 type soak struct {
 	*cluster.Cluster
 	options   options
-	network   *network        // nil unless options.Links is set
+	network   *network        // simulated network links; nil unless options.Links is set
 	completed chan completion // optional; receives each completed round unless the channel is full
 	finished  []string        // the sessions that all parties have finished
 
@@ -48,7 +48,7 @@ type completion struct{ session, bank, round string }
 // session tracks a running session's progress, as parsed from the parties' output.
 type session struct {
 	*cluster.Session
-	rounds   map[string]string // name of each bank's last completed round; key "" is the bank furthest ahead
+	rounds   map[string]string // each bank's last completed round; rounds[""] is the furthest so far
 	furthest int               // highest round number completed by any bank
 	progress func()            // called when furthest increases
 	keys     map[string]string // ID of the Paillier key that each bank reported

@@ -81,8 +81,8 @@ func (r *Result) idle() string {
 	return fmt.Sprintf("%d to %d", least, most)
 }
 
-// revealed returns a histogram of the joint scores by the number of accounts at other banks that
-// contribute to them. A score with few such contributors may reveal information about them.
+// revealed returns a histogram of how many accounts at other banks contribute to each joint score.
+// A score with few contributors may reveal information about those accounts.
 func (r *Result) revealed() []row {
 	var counts [5]int
 	for _, a := range r.Accounts {

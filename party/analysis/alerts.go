@@ -22,12 +22,12 @@ type Limits struct {
 	MinTurnover *float64
 	// Top is the number of accounts in the report's table; by default DefaultTop.
 	Top int
-	// Ask limits the ranked list of other banks' accounts to ask those banks about. By default the
-	// list has up to 50 accounts, and omits any whose rating is below a fifth of the best rating.
+	// Ask limits the ranking of other banks' accounts that are worth an enquiry. By default, the
+	// ranking has up to 50 accounts, and omits any rated below a fifth of the best rating.
 	Ask int
-	// Capacity is a soft limit on open alerts that applies if Alerts is 0. Like the default limit,
-	// but unlike Alerts, it may be exceeded by alerts marked [Entry.LocalOnly] or
-	// [Entry.ClearedEarlier].
+	// Capacity is a soft limit on open alerts, used if the Alerts field is 0. Entries marked
+	// [Entry.LocalOnly] or [Entry.ClearedEarlier] may exceed Capacity or the default limit, whereas
+	// Alerts is strict.
 	Capacity int
 }
 
@@ -54,9 +54,9 @@ func (s Status) Open() bool { return s == StatusNew || s == StatusRepeated }
 // Entry is an account together with its investigation state.
 type Entry struct {
 	Account
-	Status       Status // empty if the account is not an alert and has no outcome
+	Status       Status // investigation status; empty if the account is not an alert and has no outcome
 	Label        string // label from labels.csv, if it records a suspicion rather than an outcome
-	PreviousRank int    // rank in the previous run, if any; 0 if the account had no rank or no risk then
+	PreviousRank int    // rank in the previous run; 0 if that run gave the account no rank or no risk
 	Case         int    // case number; 0 if the account is not an alert
 
 	// LocalOnly marks an alert that was selected by the bank's local ranking but not by the joint
@@ -134,8 +134,8 @@ func (r *Result) ordered() iter.Seq[Account] {
 
 // selection holds a result's alerts and the thresholds used to select them.
 type selection struct {
-	Alerts      []Entry // in the order of [Result.ordered], followed by any alerts that addLocalOnly adds
-	Most        int     // maximum number of alerts, applied separately to open, reopened and decided ones
+	Alerts      []Entry // the alerts in rank order, followed by any that addLocalOnly appends
+	Most        int     // alert limit; open, reopened and decided alerts are counted separately
 	Least       float64 // minimum score of an alert; addLocalOnly ignores it
 	MinTurnover float64
 	Small       int // number of accounts skipped for low turnover
@@ -178,7 +178,7 @@ func (r *Result) alerts() selection {
 		case e.Status.Open():
 			s.Alerts = append(s.Alerts, e)
 			open++
-			if open == s.Most { // the list is full; switch to the threshold for suspects
+			if open == s.Most { // the list is full, so raise the threshold and collect s.Suspects
 				least = max(least, 0.75*a.effectiveScore(), highest/4, 2*median)
 			}
 		case e.isPending() && again < s.Most:
@@ -193,10 +193,10 @@ func (r *Result) alerts() selection {
 	return s
 }
 
-// addLocalOnly marks the alerts in s that the local ranking selected but the joint ranking did not.
-// It also appends such alerts if they are missing, subject to s.Most and s.MinTurnover. Leaving
-// them uninvestigated would bias comparisons in favour of the joint ranking. It appends none if
-// Limits.Alerts is set, or for a simulation without a month, such as the demo.
+// addLocalOnly marks the alerts that the local ranking selected but the joint ranking did not.
+// Leaving them uninvestigated would bias comparisons in favour of the joint ranking, so it appends
+// any that are missing from s, subject to s.Most and s.MinTurnover. Nothing is appended if
+// Limits.Alerts is set, or if the run is a simulation without a month, such as the demo.
 func (r *Result) addLocalOnly(s *selection) {
 	by, missing := r.own.listedBy(), make(map[string]bool)
 	for i, e := range s.Alerts {
@@ -231,7 +231,8 @@ func (r Run) minAlertScore(accounts int, highest, median float64) float64 {
 	switch {
 	case !r.Rules.Neighbourhood:
 		return highest / 4
-	case accounts <= topCount(accounts), least > highest: // no threshold: even the median account may be suspicious
+	// Use no threshold in these cases, because even the median account may be suspicious.
+	case accounts <= topCount(accounts), least > highest:
 		return 0
 	}
 	return least

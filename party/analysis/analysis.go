@@ -7,8 +7,8 @@
 // [Result.Follow] marks the alerts that an earlier run also raised. [Compare] compares two runs,
 // and [Judge] measures precision and recall.
 //
-// The columns rise, rank, percentile and list are derived solely from the scores. Audits check
-// them, even in old files, so their meaning must not change.
+// The columns rise, rank, percentile and list are derived from the scores and their components.
+// Audits check these columns, even in old files, so their meaning must not change.
 //
 // A program needs [Result] with the types of its methods, [Read] and [Alone]. The rest is exported
 // for riskprop's own commands. Programs should start at [riskprop/party/riskprop].

@@ -14,8 +14,8 @@ import (
 const (
 	defaultAsk    = 50 // default for [Limits.Ask]
 	businessReach = 10 // an account that deals with this many of our accounts may be a business
-	// minorCase is the fraction of lead.maxAmount that a case's payments with a lead must reach for
-	// the case to list it as a lead.
+	// A case shows a lead's rank only if the payments between them reach minorCase ×
+	// lead.maxAmount.
 	minorCase = 0.25
 	// weakLead is the default cut-off for leads, as a fraction of the highest lead.value.
 	weakLead = 0.2
@@ -25,9 +25,11 @@ const (
 // is paid by one of our pending alerts.
 type lead struct {
 	ledger.Endpoint
-	Cases []int // numbers of the cases that ask about this lead
+	Cases []int // numbers of the cases that suggest an enquiry about this lead
 
-	weight, risk float64 // sums of edge weight, and of edge weight × our account's score; see weigh
+	// weight is the sum of the lead's edge weights; see weigh. risk is the same sum, with each
+	// weight multiplied by our account's score.
+	weight, risk float64
 	reach        int     // number of our accounts that deal with the lead
 	maxAmount    float64 // largest total that the lead paid to, or received from, one pending alert
 	hasAlertEdge bool    // the lead has an edge with an alert
@@ -40,7 +42,7 @@ type lead struct {
 // its edges with them.
 func (l *lead) value() float64 { return quantize(l.risk / math.Sqrt(l.weight)) }
 
-// leads returns the accounts to ask other banks about, the most promising first.
+// leads returns the accounts at other banks that are worth an enquiry, the most promising first.
 func (r *Result) leads(alerts map[string]Entry) []*lead {
 	b := r.book()
 	candidates := make(map[uint32]*lead)
@@ -92,9 +94,9 @@ func (r *Result) risks() (scores []float64, mean float64) {
 	return scores, mean / active
 }
 
-// weigh fills in l's statistics from its payments with our accounts; number is l's account number
-// in b. An edge's weight is the cube root of its mean payment amount, so that neither one large sum
-// nor a standing order outweighs payments with several risky customers.
+// weigh computes l's statistics from its payments with our accounts; number is l's account number
+// in b. An edge's weight is the cube root of its mean payment amount. This keeps one large sum or a
+// standing order from outweighing payments with several risky customers.
 func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]bool) {
 	type sum struct{ amount, count float64 }
 	edges := make(map[uint32][2]sum) // for each of our accounts: totals received and paid

@@ -86,8 +86,9 @@ func byPair(rows []booking) map[pair][]booking {
 	return groups
 }
 
-// reconcile compares a request's rows with our own bookings and records the findings in asked. If
-// the date format is ambiguous, it reports a difference only if no interpretation matches.
+// reconcile compares a request's rows with our own bookings and records the findings in each Asked
+// value. If the date format is ambiguous, it reports a difference only if no interpretation
+// matches.
 func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][]booking) {
 	var listed []map[pair][]booking
 	all := dateInterpretations(rows)
@@ -155,7 +156,7 @@ func (r *Result) monthBounds() (before, after float64) {
 }
 
 // lookUp finds the account a.ID in the bank's data and fills in its status, rank, reasons, cases
-// and booked total. It returns the account's payments whose payer and payee form a key of asked.
+// and booked total. It returns the account's payments for the requested payer and payee pairs.
 func (r *Result) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
 	var e *Entry
 	named := r.endpoint(a.ID)

@@ -73,8 +73,8 @@ type leg struct{ other, row uint32 }
 func byOther(a, b leg) int { return cmp.Compare(a.other, b.other) }
 
 // measure computes the statistics of an account's incoming or outgoing payments, depending on side,
-// and stores them in the given figures. It returns one leg per identified counterparty, sorted by
-// account number. The result overwrites legs.
+// and stores them in the given map. The legs argument lists those payments. measure compacts it in
+// place and returns one entry per identified counterparty, sorted by account number.
 func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []leg) []leg {
 	var largest figure
 	var payments, repeats, mostRepeats, oneOff float64
@@ -108,9 +108,9 @@ func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []l
 	return named
 }
 
-// passedOn returns the fraction of account's income that was paid out again at most window time
-// units after it arrived. The function when gives a row's time. As evidence, the result includes
-// the incoming and outgoing rows between which the most money passed.
+// passedOn returns the fraction of account's income that was paid out again within the given time
+// window. A row's time is when(row). As evidence, the result includes the incoming and outgoing
+// rows between which the most money passed.
 //
 // rows must be sorted by time. Each outgoing payment consumes the oldest unspent income that is
 // recent enough. If times are equal, incoming rows are treated as earlier.

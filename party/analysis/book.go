@@ -130,8 +130,8 @@ func (b *book) day(row ledger.Payment) float64 {
 	return float64(date.Unix() / 86400)
 }
 
-// maybeSum reports whether row may be the total of several payments. This is assumed of any undated
-// row, such as an account's own funds.
+// maybeSum reports whether row may be the total of several payments. It returns true for any
+// undated row, such as an account's own funds.
 func (b *book) maybeSum(row ledger.Payment) bool { return row.Count != 1 || math.IsNaN(b.day(row)) }
 
 func (b *book) flow(row ledger.Payment) cases.Flow { return cases.Single(b.Payments, row, b.periods) }

@@ -67,7 +67,7 @@ func totalOf(list []booking) (sum booking) {
 
 // reconciler compares a request with our bookings for one payer and payee.
 type reconciler struct {
-	before, after float64 // days just before and after the months that our data covers; see monthBounds
+	before, after float64 // the day before our first month and the day after our last; see monthBounds
 	aspect        string  // quantity to compare: aspectAmount, or aspectCount if the currencies differ
 	coarse        bool    // only totals are known for days outside the month; see hasCoarseMargin
 	rounding      float64 // tolerance for totals, since a spreadsheet may have rounded to two decimals
@@ -86,7 +86,7 @@ func (c reconciler) size(b booking) float64 {
 	return b.amount
 }
 
-// fromEdge returns the number of business days between b and the nearer month boundary.
+// fromEdge returns the number of business days between b's date and the nearer month boundary.
 func (c reconciler) fromEdge(b booking) float64 {
 	return min(math.Abs(b.day-c.before), math.Abs(b.day-c.after))
 }
@@ -137,7 +137,7 @@ func (c reconciler) compare(listed, own []booking) finding {
 		case equal:
 			result = finding{differs: aspectDate}
 		case c.matchesIfSplit(listed, booked, excess),
-			c.aspect == aspectCount && undated && listed != nil && booked != nil: // may be totals with unknown counts
+			c.aspect == aspectCount && undated && listed != nil && booked != nil: // undated rows may be totals
 			f.unchecked = c.aspect
 			result = f
 		case result.differs == c.aspect && f.nearEdge == 0 && math.Abs(excess) < closest:
@@ -150,8 +150,8 @@ func (c reconciler) compare(listed, own []booking) finding {
 	return result
 }
 
-// unmatched describes the rows of listed and own that have no counterpart of about the same size
-// and date in the other list.
+// unmatched describes the rows that appear only in the request (listed) or only in our data (own).
+// Two rows match if their sizes and dates are about the same.
 func (c reconciler) unmatched(listed, own []booking) (rows []string) {
 	own = slices.Clone(own)
 	for _, l := range listed {
@@ -178,10 +178,9 @@ func (b booking) describe() string {
 		human.Printable(b.from.ID), human.Printable(b.to.ID), b.amount)
 }
 
-// matchesIfSplit reports whether our bookings (booked) could match the request (listed) if rows
-// that sum several payments near a month boundary were split. The other bank may have assigned some
-// of those payments to a different month. excess is how many more payments we have than the
-// request.
+// matchesIfSplit reports whether splitting rows could make our bookings (booked) match the request
+// (listed). A row near a month boundary may sum several payments, some of which the other bank
+// assigned to a different month. excess is our payment count minus the request's.
 func (c reconciler) matchesIfSplit(listed, booked []booking, excess float64) bool {
 	whole := without(booked, func(b booking) bool { return b.count > 1 && (b.margin || c.atEdge(b)) })
 	spare := totalOf(booked).count - totalOf(whole).count - float64(len(booked)-len(whole))
@@ -205,8 +204,8 @@ func without[T any](list []T, drop func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), drop)
 }
 
-// move returns the month's bookings after moving some across the month boundary, and the amounts
-// moved in each direction. Bit i of subset selects own[doubtful[i]].
+// move moves bookings into or out of the month. It returns the month's resulting bookings and the
+// amount moved in each direction. Bit i of subset selects own[doubtful[i]] for moving.
 func move(own []booking, doubtful []int, subset int) (booked []booking, f finding) {
 	for i, b := range own {
 		bit := slices.Index(doubtful, i)
@@ -223,9 +222,9 @@ func move(own []booking, doubtful []int, subset int) (booked []booking, f findin
 	return booked, f
 }
 
-// covers reports whether the first list holds enough, by amount or count, to supply each booking in
-// wanted from rows dated within settlementDays of that booking. The two lists may group payments
-// into rows differently. An undated row matches any day.
+// covers reports whether the first list accounts for the amount or count of every booking in the
+// second. Matching rows must be at most settlementDays apart; an undated row matches any day. The
+// two lists may group payments into rows differently.
 func (c reconciler) covers(have, wanted []booking) bool {
 	used, missing := 0.0, 0.0 // quantity consumed from have[0]; unmatched quantity in wanted
 	for _, b := range wanted {

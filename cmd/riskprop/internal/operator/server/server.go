@@ -94,7 +94,7 @@ func serve(ctx context.Context, u *ui.UI, logger zerolog.Logger, file string) er
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1)) // restore the current limit on return
 	if server.HasStore() {
 		limitMemory(server.Accounts())
-	} else if os.Getenv("GOGC") == "" { // a worker server has a small heap, so the GC would run too often
+	} else if os.Getenv("GOGC") == "" { // without a store the heap is small, so the GC would run too often
 		defer debug.SetGCPercent(debug.SetGCPercent(400))
 	}
 	reload := make(chan os.Signal, 1)
