@@ -24,14 +24,14 @@ const (
 // Counterparties need not be drawn if their payments are below these fractions of the case's
 // turnover.
 const (
-	minorRest    = 0.1  // applies to the remaining payers together, and to the remaining payees
-	minorContact = 0.02 // applies to a single counterparty
+	minorRest    = 0.1  // threshold for the undrawn payers' total, and likewise for payees
+	minorContact = 0.02 // threshold for a single counterparty
 )
 
-// chooseBoxes selects the counterparties to draw in the case's graph. It picks in turn from the
-// largest, the reported, those that link alerts and those worth an inquiry, so that no group crowds
-// out another. It then fills any free space by amount. The largest counterparty in inHeadline is
-// always included.
+// chooseBoxes selects the counterparties to draw in the case's graph. It groups them by whether
+// they are large, are reported, link alerts or merit an inquiry. It picks from each group in turn,
+// so that no group crowds out another, and then fills any free space by amount. The largest
+// counterparty in inHeadline is always included.
 func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	byEndpoint := make(map[ledger.Endpoint]*Contact, len(all))
 	for i := range all {
@@ -84,8 +84,8 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	return list
 }
 
-// largestParties returns the endpoints of parties, largest amount first. It stops once the total of
-// the remaining parties is below the amount given by negligible.
+// largestParties returns the endpoints of parties, largest amount first. It omits the smallest
+// parties as long as their total stays below the threshold negligible.
 func largestParties(parties []cases.Party, negligible float64) (list []ledger.Endpoint) {
 	slices.SortStableFunc(parties, func(a, b cases.Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
 	rest := 0.0
@@ -103,7 +103,7 @@ func largestParties(parties []cases.Party, negligible float64) (list []ledger.En
 }
 
 // interleave appends the first account of each group to list, then the second, and so on, until
-// list has length elements. It skips duplicates.
+// list reaches the given length. It skips duplicates.
 func interleave(list []ledger.Endpoint, length int, groups ...[]ledger.Endpoint) []ledger.Endpoint {
 	for i := range length {
 		for _, group := range groups {

@@ -21,7 +21,7 @@ type Case struct {
 	// Counterparties lists the main payers and payees, then any others that are alerts, reported or
 	// worth an inquiry.
 	Counterparties []Contact
-	Money          cases.Case     // payment flows; the indices in Money.Alerts do not refer to Alerts above
+	Money          cases.Case     // the case's payment flows; do not use Money.Alerts to index Alerts
 	Fact           string         // the reason for the first alert, such as "withdrew 9,000 in cash"
 	Reason         string         // why the alerts are grouped, and what raised the first alert's score
 	Ask            []Inquiry      // suggested inquiries, one per bank
@@ -38,10 +38,10 @@ type Case struct {
 type Contact struct {
 	ledger.Endpoint
 	Payer, Payee cases.Party
-	Own          *Entry // nil unless the contact is one of this bank's scored accounts
+	Own          *Entry // the contact's entry if it is one of this bank's scored accounts, or nil
 	Unconfirmed  bool   // whether the contact's bank does not list some of the payments
-	// Ask reports whether to ask the contact's bank about it. It is set if the case is open and the
-	// contact either has an AskRank or is the case's leading payer or payee at another bank.
+	// Ask reports whether an inquiry to the contact's bank is suggested. In an open case, it is set
+	// for contacts with an AskRank, and for the leading payer and payee at other banks.
 	Ask bool
 	// AskRank is the contact's 1-based position in the bank-wide list of accounts to ask about. It
 	// is 0 unless the contact has substantial payments with this case.

@@ -19,8 +19,8 @@ import (
 type Comparison struct {
 	Parameters []Difference `json:"parameters"`
 	Data       []Difference `json:"data"`
-	// Recounted reports that the runs' data differ, and so do their banks or their rules for
-	// including payments. The input files may therefore still be identical.
+	// Recounted reports whether a difference in the runs' data may be due to a change in the banks
+	// or in the rules for including payments. If so, the input files may be identical.
 	Recounted bool `json:"recounted"`
 	Noisy     bool `json:"noisy,omitempty"`   // either run uses noise, which can itself change ranks
 	Limited   bool `json:"limited,omitempty"` // either run uses alert_share, which releases only the top joint scores

@@ -22,11 +22,11 @@ type Counterparty struct {
 	Paid        float64 `json:"paid"`                  // amount paid to the counterparty
 	Weight      float64 `json:"weight"`                // √Received + √Paid, summed for an aggregate
 	Share       float64 `json:"share"`                 // fraction of the total weight, from 0 to 1
-	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank does not list the payments in one or both directions
+	Unconfirmed bool    `json:"unconfirmed,omitempty"` // whether the other bank omits payments in either direction
 
-	// Contribution is how much the counterparty adds to the neighbourhood risk g through scores
-	// that never leave this bank. Any risk it relays from other banks is unknown. It is nil for an
-	// account at another bank.
+	// Contribution is how much the counterparty adds to the account's neighbourhood risk through
+	// scores that never leave this bank. It excludes risk relayed from other banks, which is
+	// unknown. Contribution is nil for a counterparty at another bank.
 	Contribution *float64 `json:"contribution,omitempty"`
 }
 

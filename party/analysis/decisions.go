@@ -22,7 +22,7 @@ type recording struct {
 
 func newRecording(r *Result) recording {
 	source := config.LabelsOf(r.dataFolder())
-	if source.Monthly { // a service and its users may see the folder under different paths
+	if source.Monthly { // omit the folder, whose path may differ between a service and its users
 		source.Path = filepath.Base(source.Path)
 	}
 	return recording{File: source.Path, Monthly: source.Monthly, Month: r.month(), Command: r.reportCommand(),
@@ -38,7 +38,9 @@ func (rec recording) Choices(e Entry) map[string]string {
 	}
 	date := rec.date(e.ID)
 	lines := map[string]string{ledger.Reported: url.PathEscape(rec.Line(e.ID, ledger.Reported, date))}
-	if date != "" || rec.result.Labels.Reports[e.ID] == nil { // an undated clearance withdraws all reports
+	// Do not offer an undated clearance for a reported account: it would withdraw all the account's
+	// reports.
+	if date != "" || rec.result.Labels.Reports[e.ID] == nil {
 		lines[ledger.Cleared] = url.PathEscape(rec.Line(e.ID, ledger.Cleared, date))
 	}
 	return lines

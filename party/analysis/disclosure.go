@@ -31,8 +31,8 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 	return list
 }
 
-// revealsReported reports whether the scores sent to other banks single out reported accounts, by
-// being high if sign is 1, or low if sign is -1.
+// revealsReported reports whether the scores sent to other banks single out reported accounts. It
+// looks for unusually high scores if sign is 1, and unusually low ones if sign is -1.
 //
 // It takes the median score of the reported accounts, and checks whether at least half of the
 // accounts at or beyond that score are reported. If no account is labelled reported, it checks

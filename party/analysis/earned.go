@@ -184,7 +184,7 @@ func (r *Result) runsByMonth() (months [][]storedRun) {
 // verdict is the outcome attributed to an alert.
 type verdict struct {
 	outcome  int
-	distance float64 // months between the alert and the outcome's date, minus 0.5 for a dated report
+	distance float64 // months between alert and outcome; 0.5 is subtracted so that a dated report wins ties
 	by       rankings
 }
 
@@ -197,9 +197,9 @@ const (
 
 type verdicts map[string]verdict // keyed by normalized account id
 
-// verdicts returns the verdicts for one month's alerts. runs[0] is the month's current run. The
-// superseded runs after it contribute only alerts that have an outcome, since a repeat run no
-// longer lists such alerts.
+// verdicts returns the verdicts for one month's alerts. runs[0] is the month's current run, and the
+// rest are superseded. A repeat run omits alerts that were already decided, so decided alerts are
+// also taken from the superseded runs.
 func (r *Result) verdicts(runs ...storedRun) verdicts {
 	all := make(verdicts)
 	for i, s := range runs {
@@ -218,9 +218,9 @@ func (r *Result) verdicts(runs ...storedRun) verdicts {
 // caseMonths is how many months of later payments an alert's investigation may cover.
 const caseMonths = 2
 
-// nearestOutcome returns the outcome dated closest to month, so that a later case does not change
-// an earlier verdict. Outcomes more than caseMonths later are ignored. Ties go to a dated report,
-// or else to the last outcome.
+// nearestOutcome returns the outcome whose date is closest to month, so that a later case does not
+// change an earlier verdict. It ignores outcomes dated more than caseMonths after month. In a tie,
+// a dated report wins; otherwise the last outcome in the list wins.
 func nearestOutcome(outcomes []ledger.Outcome, month string) verdict {
 	v := verdict{distance: math.Inf(1)}
 	for _, o := range outcomes {
@@ -242,13 +242,13 @@ func nearestOutcome(outcomes []ledger.Outcome, month string) verdict {
 
 // monthNumber numbers months such as 2026-11 consecutively. It returns 0 for any other text.
 func monthNumber(month string) int {
-	t, _ := time.Parse("2006-01", month) // the zero time is in January of the year 1
+	t, _ := time.Parse("2006-01", month) // on error, t is the zero time, which yields 0
 	return 12*(t.Year()-1) + int(t.Month()-1)
 }
 
-// merge adds a later month's verdicts, keeping the highest outcome for each account. For equal
-// outcomes it keeps the month closest to the outcome's date, or the earlier month on a tie, so that
-// a delayed investigation does not move an alert to another tally.
+// merge adds a later month's verdicts, keeping the highest outcome for each account. If the
+// outcomes are equal, it keeps the verdict whose month is closer to the outcome's date, or else the
+// earlier verdict. This stops a delayed investigation from moving an alert to another tally.
 func (all verdicts) merge(month verdicts) {
 	for id, v := range month {
 		old, listed := all[id]
@@ -278,11 +278,11 @@ type earnedView struct {
 	Earned
 	Current *Tallies // this month's tallies; nil if not recorded
 	Longest int      // length of the chart's longest bar, in alerts
-	// Chance reports whether the joint-only and local-only alerts are reported at rates that could
-	// differ by chance (binomial test at about 5 %).
+	// Chance reports whether chance could explain the difference between the reporting rates of
+	// joint-only and local-only alerts (binomial test at about 5 %).
 	Chance bool
 
-	Unlisted []string // this run's undecided alerts that only the local ranking selected and no case includes
+	Unlisted []string // ids of this run's undecided local-only alerts that are not in a case
 }
 
 func (r *Result) earnedView() earnedView {

@@ -129,7 +129,7 @@ func (x explainer) remarks(a Account) (list []string) {
 	return list
 }
 
-// explainIncome lists the largest payers of an account in each period.
+// explainIncome returns a table of a's largest payers, by period.
 func (x explainer) explainIncome(a Account) string {
 	t := &human.Table{Left: []int{0, 1, 2}}
 	t.Add("period", "payer", "bank", "amount", "share of income")

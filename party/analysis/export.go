@@ -49,13 +49,15 @@ type Member struct {
 	Rank         int     `json:"rank,omitempty"`
 	PreviousRank int     `json:"previous_rank,omitempty"`
 	Score        float64 `json:"risk_score,omitempty"`
-	In           float64 `json:"amount_in"`  // amount received; for a counterparty, only from the case's alerts
-	Out          float64 `json:"amount_out"` // amount paid; for a counterparty, only to the case's alerts
-	First        string  `json:"first,omitempty"`
-	Last         string  `json:"last,omitempty"`
-	Ask          bool    `json:"ask"` // whether to ask the account's bank; see [Inquiry]
-	Reason       string  `json:"reason,omitempty"`
-	AskRank      int     `json:"ask_rank,omitempty"`
+	// In and Out are the amounts received and paid. For a counterparty, they include only payments
+	// with the case's alerts.
+	In      float64 `json:"amount_in"`
+	Out     float64 `json:"amount_out"`
+	First   string  `json:"first,omitempty"`
+	Last    string  `json:"last,omitempty"`
+	Ask     bool    `json:"ask"` // whether to ask the account's bank; see [Inquiry]
+	Reason  string  `json:"reason,omitempty"`
+	AskRank int     `json:"ask_rank,omitempty"`
 
 	LocalOnly      bool   `json:"local_only,omitempty"`
 	ClearedEarlier string `json:"cleared_earlier,omitempty"`

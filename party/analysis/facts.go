@@ -26,8 +26,8 @@ type factKind struct {
 }
 
 // factKinds lists the facts that an investigator can cite in a filing, most informative first. A
-// fact is stated only for a high value. A model may also react to few or small payments, but these
-// prove nothing.
+// fact is stated only if its value is high. Low values, such as few or small payments, may affect a
+// model's score but prove nothing.
 var factKinds = []factKind{
 	{behaviour.Quick, "passage", "%", "passed on FIGURE of INCOME within two days"},
 	{behaviour.Passed, "passage", "%", "passed on FIGURE of INCOME within seven days"},
@@ -52,15 +52,15 @@ var factKinds = []factKind{
 // isPlainAmount reports whether k merely states an amount received or paid.
 func (k factKind) isPlainAmount() bool { return k.topic == "in" || k.topic == "out" }
 
-// fact is a statement about an account's payments.
+// fact is a statement about an account's payments or initial score.
 type fact struct {
 	factKind
 	claim    string // phrase without a subject, used in headings
-	lead     string // optional heading prefix that gives the claim context
+	lead     string // optional text that introduces claim in a heading
 	sentence string
 	rows     []ledger.Payment // payments cited in the sentence
 	others   endpoints        // counterparties whose payments the fact totals, if any
-	reported bool             // whether those counterparties are reported customers
+	reported bool             // whether the accounts in others are reported customers
 	strong   bool             // the fact involves much of the account's money, or an unusually high count
 	weighed  bool             // whether this behaviour raised the model's score
 }
@@ -84,9 +84,9 @@ func (k factKind) thresholds(typical, income, turnover float64) (least, strong f
 	return max(2*typical, 3), max(3*typical, 5)
 }
 
-// behaviourFacts returns facts about a's payment statistics that are high and either rare or a
-// cause of the model's score. They follow the order of [factKinds], except that the number of
-// payees precedes the number of payers if it is the more striking.
+// behaviourFacts returns facts about a's payment statistics. To be included, a statistic must be
+// high, and must either be rare or have raised the model's score. The facts follow the order of
+// [factKinds], except that the more striking of the payer and payee counts comes first.
 func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 	figures := x.book().figures(account, make(figures))
 	causes, _ := x.causes() // Result.Warnings reports the error
@@ -95,8 +95,8 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 		below, _ := slices.BinarySearch(all, figures[name].value)
 		return float64(len(all)-below) <= rareShare*float64(len(all))
 	}
-	// stated is the largest amount mentioned so far; fanIn is the payer count divided by its
-	// threshold for a strong fact.
+	// stated is the largest amount mentioned so far. fanIn is the number of payers, divided by the
+	// number needed for a strong fact.
 	var stated, fanIn float64
 	for _, k := range factKinds {
 		f, all := figures[k.behaviour], x.distributions()[k.behaviour]
@@ -106,7 +106,8 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 		typical := all[(len(all)-1)/2]
 		least, strong := k.thresholds(typical, a.In.Float(), a.Turnover())
 		weighed := slices.Contains(causes[a.ID], cause{strings.TrimSuffix(k.behaviour, "_period"), behaviour.High})
-		wages := k.unit == "%" && x.book().widelyUsed(f.rows[0].From) // spending wages quickly is normal
+		// Money from a widely used account is probably wages, which people often spend quickly.
+		wages := k.unit == "%" && x.book().widelyUsed(f.rows[0].From)
 		isStrong := f.value >= strong && !wages
 		unusual := isRare(k.behaviour) || (k.unit == "%" && isStrong && isRare(behaviour.In+behaviour.Sum))
 		knownTotal := k.isPlainAmount() && f.rows == nil && f.value <= notableRatio*stated
@@ -147,7 +148,8 @@ func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) strin
 			prose.Roughly(rows[1].Amount), x.leg(account, rows[1]))
 	case k.isPlainAmount() && rows != nil:
 		return ", " + x.leg(account, rows[0])
-	case len(rows) > 2 && !slices.ContainsFunc(rows, x.book().maybeSum): // cash, possibly split to avoid detection
+	// Give the number and sizes of cash payments, which may have been split to avoid detection.
+	case len(rows) > 2 && !slices.ContainsFunc(rows, x.book().maybeSum):
 		least, most := slices.MinFunc(rows, byAmount), slices.MaxFunc(rows, byAmount)
 		sizes := strings.Join(slices.Compact([]string{prose.Roughly(least.Amount), prose.Roughly(most.Amount)}), " to ")
 		return x.book().during(rows...) + ", in " + prose.Count(len(rows), "payment") + " of " + sizes
@@ -192,7 +194,8 @@ func (k factKind) format(x float64) (long, short string) {
 	return prose.Count(int(x), k.unit), prose.Roughly(x)
 }
 
-// cause is a behaviour and its level, such as high, that raised a model's score.
+// cause is a behaviour that raised a model's score, together with the behaviour's level, such as
+// "high".
 type cause struct{ behaviour, level string }
 
 // readCauses reads the causes of the initial scores from reasons.csv, keyed by account id,
@@ -203,7 +206,7 @@ func (r *Result) readCauses() (map[string][]cause, error) {
 	}
 	path, causes := filepath.Join(r.Folder, config.ReasonsFile), make(map[string][]cause)
 	at, found := 0, false
-	shared := make(map[cause]cause) // intern causes, since each cell keeps its whole row in memory
+	shared := make(map[cause]cause) // intern causes, since a CSV field keeps its whole row in memory
 	err := eachRow(path, []string{"id", "score", "behaviour", "level"}, 4, func(cells []string) error {
 		score, err := tabular.ParseScore(cells[1])
 		if err != nil {

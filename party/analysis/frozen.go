@@ -26,8 +26,8 @@ type frozen struct {
 	Local   []string `json:"local,omitempty"` // top undecided accounts by local rank, at most len(Joint)
 
 	// Known records the outcomes that existed before the run, by account id. It covers the accounts
-	// in Joint and Local, and any other account with an outcome whose date cannot be compared with
-	// Month.
+	// in Joint and Local, and accounts with an undated outcome. If Month is empty, all outcomes are
+	// treated as undated.
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 }
 
@@ -59,9 +59,9 @@ func (r *Result) Freeze() {
 			f.Known[id] = outcomes
 		}
 	}
-	// An undated clearance listed in Known is treated as belonging to an earlier month, which
-	// reopens the alert. If this month already has a joint or local report, reuse its Known
-	// entries, so that alerts decided since then stay closed.
+	// Add accounts with undated outcomes to Known. An undated clearance in Known is attributed to
+	// an earlier month, which reopens the alert. If this month already has a joint or local report,
+	// reuse that report's Known entries, so that alerts decided since then stay closed.
 	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.Labels.Outcomes {
@@ -77,8 +77,9 @@ func (r *Result) Freeze() {
 	r.own = storedRun{frozen: f, state: stateRecorded, written: true, run: r.own.run}
 }
 
-// openAlertIDs returns the joint ranking's open alerts, and at most the same number from the local
-// ranking. Both rankings break ties by id, so ties cause no spurious differences.
+// openAlertIDs returns the ids of the open alerts in the joint and local rankings. The local list
+// is truncated to the length of the joint list. Both rankings break ties by id, so ties cause no
+// spurious differences.
 func (r *Result) openAlertIDs() (joint, local []string) {
 	s := r.alerts()
 	for _, e := range s.Alerts {
@@ -141,8 +142,8 @@ func (r *Result) outcomesSince(f frozen, id string) []ledger.Outcome {
 	return list
 }
 
-// earlierOutcome returns the date (or "undated") of an account's outcome if it applies to an
-// earlier month, and "" otherwise. See [Entry.ClearedEarlier].
+// earlierOutcome checks whether an account's outcome applies to an earlier month. If so, it returns
+// the outcome's date or "undated"; otherwise it returns "". See [Entry.ClearedEarlier].
 func (r *Result) earlierOutcome(id string) string {
 	month, all := r.month(), r.outcomes(id)
 	forMonth := func(o ledger.Outcome) bool { return month != "" && o.Month() >= month }

@@ -9,13 +9,13 @@ import (
 	"riskprop/party/internal/store"
 )
 
-// riskSource is where most of an account's score comes from.
+// riskSource identifies the largest source of an account's score.
 type riskSource int
 
 const (
 	fromInitial   riskSource = iota
 	fromCustomers            // other customers of this bank
-	fromReturning            // this bank's customers, via accounts at other banks
+	fromReturning            // this bank's customers, whose risk passes through other banks and returns
 	fromOtherBanks
 )
 
@@ -25,15 +25,15 @@ func (x explainer) sourceOf(a Account) riskSource {
 		return fromInitial
 	}
 	added := a.effectiveScore() - a.Alone()
-	// With the neighbourhood method, the initial score is a factor in every part of the final
-	// score, and also flows back through every counterparty. A high initial score is therefore the
-	// main source, unless other banks more than doubled the account's score.
+	// With the neighbourhood method, treat a high initial score as the main source, unless other
+	// banks more than doubled the account's score. The initial score is a factor in every part of
+	// the final score, and also flows back through the counterparties.
 	if a.neighbourhood && added <= a.Alone() && a.Initial > min(a.effectiveScore()/2, cmp.Or(a.G, 1)) {
 		return fromInitial
 	}
 	own, returning := a.OwnBank, a.aloneRest
-	// For a score computed from this bank's data alone, OwnBank also includes risk that returns
-	// through other banks. Separate that part.
+	// If the score was computed from this bank's data alone, a.OwnBank includes risk that left this
+	// bank and came back. Move that part from own to returning.
 	if g := x.network.baselines; a.neighbourhood && a.Local && g.Alone[a.number] > 0 {
 		own *= g.Inside[a.number] / g.Alone[a.number]
 		returning = a.OwnBank - own
@@ -118,8 +118,8 @@ func shortScore(score float64) string {
 	return number(score, 2)
 }
 
-// headline builds a heading from the first fact. Unless that fact is one of the [factKinds], it
-// appends the next fact that concerns reported customers or notable behaviour.
+// headline builds a heading from the first fact. A fact from [factKinds] stands alone. Any other
+// fact is joined with the next one about reported customers or notable behaviour.
 func headline(facts []fact) string {
 	first := facts[0]
 	text := first.lead + first.claim
@@ -127,8 +127,8 @@ func headline(facts []fact) string {
 		return text
 	}
 	for _, f := range facts[1:] {
-		// Skip a second counterparty count: it is computed differently and would seem to contradict
-		// the first.
+		// If the first fact mentions counterparties, skip further counts about payers or payees.
+		// They are computed differently and would seem to contradict it.
 		recount := first.others != nil && (f.topic == "payers" || f.topic == "payees" || f.topic == "both ways")
 		isNotableBehaviour := f.strong && f.topic != "" && !f.isPlainAmount() && !recount
 		if f.reported || isNotableBehaviour {

@@ -13,19 +13,20 @@ type income struct {
 	total   float64
 	own     float64 // own funds, such as cash deposits
 	outside float64 // amount from non-participating banks
-	payers  []payer // all other sources, sorted by endpoint number
+	payers  []payer // paying accounts at participating banks, sorted by endpoint number
 
 	unconfirmed float64 // amount not confirmed by the payers' banks
 }
 
 // payer is an account that has paid another one.
 type payer struct {
-	number, edge int // endpoint number (see [ledger.Ledger.Numbers]) and index of one of its edges
+	number, edge int // the payer's endpoint number (see [ledger.Ledger.Numbers]) and first edge index
 	amount       float64
 	unconfirmed  bool // whether the payer's bank does not list the payments
 }
 
-// income totals the given edges that pay into account. The result's payers slice reuses buffer.
+// income totals the money that account received along the given edges. It reuses buffer for the
+// result's payers slice.
 func (n *network) income(account int, edges []uint32, buffer []payer) income {
 	in := income{payers: buffer[:0]}
 	for _, i := range edges {
@@ -75,9 +76,9 @@ func (n *network) largestFirst(a, b payer) int {
 	return n.Entry(a.edge).Source.Compare(n.Entry(b.edge).Source)
 }
 
-// foreignPayees counts account's payees at other banks that are not also its payers, ignoring
-// unconfirmed payments. Payees contribute scores only in the neighbourhood method, which has a
-// single period.
+// foreignPayees counts the foreign accounts that account paid but received nothing from. It ignores
+// unconfirmed payments. Periods need no handling: payees contribute scores only in the
+// neighbourhood method, which has a single period.
 func (n *network) foreignPayees(account int, payers []payer) (count int) {
 	for _, i := range n.edges.Of(uint32(account)) {
 		_, to := n.Numbers(int(i))

@@ -10,9 +10,9 @@ import (
 	"riskprop/party/ledger"
 )
 
-// ReadLabels reads the labels for the data folder dir (see [config.LabelsOf]): alert outcomes, and
-// the known launderers used to evaluate a ranking. If there are none, ByID is nil. The warnings may
-// contain account ids.
+// ReadLabels reads the labels for the data folder dir; see [config.LabelsOf]. Labels record alert
+// outcomes, and the known launderers used to evaluate a ranking. If there are no labels, the
+// result's ByID is nil. Its Warnings may contain account ids.
 func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	journal, err := config.LabelsOf(dir).Load()
 	if journal == nil {
@@ -35,7 +35,7 @@ type Quality struct {
 	Found []string     // labelled accounts in the top 100, a realistic workload for analysts
 }
 
-// Judge ranks accounts by their final scores, then by id, and compares that with the labels.
+// Judge ranks accounts by final score, then by id, and evaluates the ranking against the labels.
 // Accounts labelled [ledger.Reported] are neither true nor false positives.
 func Judge(scores []ledger.Score, labels map[string]string) Quality {
 	scores = slices.Clone(scores)
@@ -66,9 +66,9 @@ func (r *Result) ReadLabels() (err error) {
 // for riskprop's own commands.
 func (r *Result) SetLabels(read func(*ledger.Ledger) ledger.Labels) { r.Labels = read(r.ledger) }
 
-// Concerns returns a function that reports whether an account's labels can affect r, because the
-// account is in the data or was an alert in a run loaded by [Result.ReadHistory]. It is exported
-// for riskprop's own commands.
+// Concerns returns a function that reports whether an account's labels can affect r. That is the
+// case if the account is in the data or was an alert in a run loaded by [Result.ReadHistory]. It is
+// exported for riskprop's own commands.
 func (r *Result) Concerns() func(id string) bool {
 	alerts := make(map[string]bool)
 	for _, run := range r.history {

@@ -85,9 +85,9 @@ func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	}}
 }
 
-// amountsWarning returns a warning if nearly all shared edges, and at least five, differ in amount,
-// and "" otherwise. Fewer differences are tolerated because fees can affect a few edges, or all
-// edges in one direction.
+// amountsWarning returns a warning if the amounts differ on at least five edges and at least 90 %
+// of the shared edges. Otherwise it returns "", because fees can affect a few edges, or all edges
+// in one direction.
 func (p Match) amountsWarning() string {
 	const fewest, share = 5, 0.9
 	shared := p.Agreed + p.AmountsDiffer

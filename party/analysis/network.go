@@ -35,9 +35,9 @@ func newNetwork(l *ledger.Ledger, run Run) *network {
 	return n
 }
 
-// receivers returns the endpoint numbers that receive a score along edge: the payer (a) with the
-// neighbourhood method, and the payee (b) with either method. The value len(n.Accounts) means no
-// receiver.
+// receivers returns the endpoint numbers of an edge's payer and payee. An endpoint that receives no
+// score along the edge is replaced by len(n.Accounts). The payer receives a score only with the
+// neighbourhood method.
 func (n *network) receivers(edge int) (a, b uint32) {
 	none := uint32(len(n.Accounts))
 	from, to := n.Numbers(edge)

@@ -65,7 +65,7 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 	}).Dir
 }
 
-// isOwn reports whether run belongs to this bank, assuming that a damaged run does.
+// isOwn reports whether run belongs to this bank. It returns true for a damaged run.
 func (r *Result) isOwn(run store.Run) bool {
 	return run.Bank == r.Run.Bank || (run.Err != nil && !run.Missing())
 }
@@ -127,7 +127,8 @@ func (r *Result) Follow(path string) error {
 			continue
 		}
 		then := standing{alert: alerts[i]}
-		if !s.Withheld && run.hasRisk(s.Final) { // risk-free accounts tie, possibly at a misleadingly high rank
+		// Leave accounts without risk unranked: they all tie, possibly at a misleadingly high rank.
+		if !s.Withheld && run.hasRisk(s.Final) {
 			then.rank = ranks[i]
 		}
 		p.accounts[at] = then

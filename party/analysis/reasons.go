@@ -70,7 +70,7 @@ func (w *casework) caseReason(c *Case) string {
 	return strings.TrimSpace(text + " " + c.shortfall())
 }
 
-// grounds holds an alert's explanation, shared by all output files.
+// grounds holds an alert's explanation, shared by the report and the case exports.
 type grounds struct {
 	claim   string    // heading text; see [headline]
 	others  endpoints // counterparties mentioned in the first fact
@@ -118,9 +118,9 @@ func (x explainer) reasons(a Account, facts []fact) (list []string) {
 	return append(list, x.foreignReason(a, facts)...)
 }
 
-// facts returns at least one fact about the account. The first explains its score, and is either
-// behaviour that raised the model's score or [explainer.mainFact]. Facts marked strong generally
-// come next.
+// facts returns at least one fact about the account. The first fact explains the score: it either
+// comes from [explainer.mainFact] or describes behaviour that raised the model's score. Facts
+// marked strong generally come next.
 func (x explainer) facts(a Account) (list []fact) {
 	x.prepareFacts()
 	account := x.book().number(a.ID)
@@ -166,9 +166,10 @@ type source struct {
 	strength float64 // estimated contribution; 0 if there is no source
 }
 
-// strongestSource returns the edge within this bank that adds most to account's neighbourhood risk
-// g. With the flow method, it uses each edge's estimated contribution to the score. It skips
-// counterparties with under a quarter of account's score, which would be unconvincing explanations.
+// strongestSource returns the edge within this bank that adds most to account's neighbourhood risk.
+// With the flow method, it compares the edges' estimated contributions to the score instead. It
+// skips counterparties whose score is under a quarter of account's, because they would be
+// unconvincing explanations.
 func (x explainer) strongestSource(account uint32) (best source) {
 	n, accounts := x.network, x.book().accounts
 	for t := range n.ties(int(account)) {
@@ -197,8 +198,8 @@ func (x explainer) origin(a Account, entry int) ledger.Endpoint {
 	return e.Source
 }
 
-// dealings returns a fact summarizing a's payments with the accounts in others. The parameter who
-// names those accounts in the sentence.
+// dealings returns a fact summarizing a's payments with the accounts in others. The fact's text
+// refers to those accounts by the phrase given in who.
 func (x explainer) dealings(a Account, others endpoints, who string) fact {
 	b, account := x.book(), x.book().number(a.ID)
 	rows := b.inOrder(without(b.rows.Of(account), func(i uint32) bool {
@@ -235,8 +236,8 @@ func (x explainer) neighbour(a Account, account uint32) ledger.Endpoint {
 	return x.origin(a, s.entry)
 }
 
-// reportedFact describes a's payments with reported customers. It returns nil unless the total is
-// significant or one of those customers is the one that [explainer.neighbour] selects.
+// reportedFact describes a's payments with reported customers. It returns nil unless the amount
+// received or paid is significant, or [explainer.neighbour] returns a reported customer.
 func (x explainer) reportedFact(a Account, account uint32) []fact {
 	b, reported := x.book(), make(endpoints)
 	who := ""
@@ -257,8 +258,8 @@ func (x explainer) reportedFact(a Account, account uint32) []fact {
 	return nil
 }
 
-// neighbourFact describes a's payments with the customer who added most to its score, unless that
-// customer is reported.
+// neighbourFact describes a's payments with the customer who added most to a's score. It returns
+// nil if that customer is reported.
 func (x explainer) neighbourFact(a Account, account uint32) []fact {
 	e := x.neighbour(a, account)
 	if e.ID == "" || x.Labels.Outcomes[e.ID] == ledger.Reported {
