@@ -55,7 +55,7 @@ func (r *replayer) withSources(sources *sourceSet) *replayer {
 }
 
 // verify replays a session, checks its records, and checks that it complies with its terms. The
-// session file (agreed) and the view are optional.
+// agreed parameter is the session file. Both agreed and view may be nil.
 func (r *replayer) verify(ctx context.Context, s *source, described *session.Description,
 	agreed *config.Session, view View,
 ) (*Session, error) {
@@ -281,7 +281,7 @@ func (r *replayer) assess(s *Session, e *replayEnd) {
 	s.timeline()
 	s.judge(e, r.now())
 	key := r.keys[s.manifest.KeySession]
-	// The manifest has these values if the session generates its own key.
+	// If the session generates its own key, the manifest gives the key size and threshold.
 	s.KeyBits, s.Threshold = int(s.manifest.KeyBits), int(s.manifest.Threshold)
 	switch done := e.machine.Round().(type) {
 	case *keygen.Done:
@@ -296,7 +296,7 @@ func (r *replayer) assess(s *Session, e *replayEnd) {
 		s.Without = done.Report.Excluded
 		if len(s.Without) > 0 {
 			s.Outcome += " without " + human.List(s.Without)
-			s.accusation = "" // Outcome has changed, so it must not be rebuilt from accusation
+			s.accusation = "" // stop examineAccusation from overwriting the new Outcome
 		}
 		for _, reason := range done.Report.Left {
 			s.Left = append(s.Left, reasonText(reason))

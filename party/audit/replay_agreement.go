@@ -24,7 +24,7 @@ type agreement struct {
 	config.Terms
 	attempt *session.Description
 	absent  schema.Members
-	starts  map[string]startEvent // by member name; limited to events that match this session, terms and roster
+	starts  map[string]startEvent // each member's start event for this session, terms and roster
 	backers int                   // number of members whose last start event before the session names these terms
 }
 
@@ -89,8 +89,8 @@ func (g *agreement) breach() string {
 		return fmt.Sprintf("%d of the %d members are absent, and the terms allow %d",
 			g.absent.Len(), len(g.Consortium.Members), g.Spare())
 	}
-	// s holds the most common manifest. Until every member has sent a manifest, that may be one
-	// from a malicious party.
+	// s holds the most common manifest, which may come from a malicious party until every member
+	// has sent one.
 	if names := g.differences(); names != nil && s.Signers == s.Roster.Len() {
 		return "its members have signed other parameters than the terms have: " + human.List(names)
 	}
@@ -109,9 +109,9 @@ func (g *agreement) breach() string {
 
 func (g *agreement) absentNames() []string { return g.absent.Names(g.Consortium.Roster().Names()) }
 
-// forEvidence returns the terms and start events to embed in an evidence file. It returns nil if g
-// is nil. If no member was absent, it also returns nil unless the terms set ceilings and enough
-// members signed them.
+// forEvidence returns the terms and start events to embed in an evidence file. They are needed if a
+// member was absent, or if the terms set ceilings and enough members signed them. Otherwise, or if
+// g is nil, it returns nil.
 func (g *agreement) forEvidence() *evidence.Terms {
 	if g == nil || (g.absent == 0 && (g.Session.Ceilings == nil || !g.isSigned())) {
 		return nil
@@ -124,8 +124,8 @@ func (g *agreement) forEvidence() *evidence.Terms {
 }
 
 // termsHistory returns the session's terms from each edition of the trusted invitation, newest
-// first. It returns nil unless some edition sets ceilings or start_by, two terms that manifests do
-// not record.
+// first. It returns nil if no edition sets ceilings or start_by. Those two settings need a separate
+// check because manifests do not record them.
 func (s *source) termsHistory(described *session.Description) []config.Terms {
 	if s.known == nil || described.Proto != schema.Propagate {
 		return nil
@@ -140,9 +140,10 @@ func (s *source) termsHistory(described *session.Description) []config.Terms {
 }
 
 // agreement selects the terms to check the session against, or returns nil if none apply. Terms
-// embedded in an evidence file take precedence. Otherwise, among the editions of the invitation
-// that fit the session, it picks the one named by the most members' start events. Ties favour the
-// newest edition that the session satisfies, so that a later edition cannot invalidate the session.
+// embedded in an evidence file take precedence. Otherwise it considers the editions of the
+// invitation that fit the session, and picks the one that the most members named in their start
+// events. In a tie, it prefers the newest edition that the session satisfies, so that a later
+// edition cannot invalidate the session.
 func (s *source) agreement(ctx context.Context, described *session.Description) (*agreement, error) {
 	if s.month != nil {
 		return newAgreement(s.month.Terms, described, s.month.Events), nil
@@ -160,7 +161,8 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 		switch g := newAgreement(t, described, records); {
 		case g == nil, g.absent == 0 && g.differences() != nil:
 		case g.absent != 0 && !g.isSigned() && s.known.WithRoster(described.Roster) != nil:
-			// Nobody was absent: the session ran with the full roster of an earlier edition.
+			// Skip these terms. Nobody was absent, since the session ran with another edition's
+			// full roster.
 		case best == nil, g.backers > best.backers:
 			best = g
 		case g.backers == best.backers && best.breach() != "" && g.breach() == "":
@@ -170,9 +172,8 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 	return best, nil
 }
 
-// checkTerms checks s against its month's terms, and marks s as failing verification if it violates
-// them. If no terms apply, it checks the ceilings in the optional session file (agreed). It must
-// run after assess.
+// checkTerms marks s as failing verification if it violates its month's terms. If no terms apply,
+// it checks the ceilings in agreed, an optional session file. It must run after assess.
 func (s *Session) checkTerms(
 	ctx context.Context, src *source, described *session.Description, agreed *config.Session,
 ) error {

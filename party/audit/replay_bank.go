@@ -21,9 +21,9 @@ import (
 // and compares the result with the member's data and scores.
 type bank struct {
 	name   string
-	member *party.Identity // nil when replaying with a grant
+	member *party.Identity // the member's identity; nil when replaying with a grant
 	client *client.Client  // client that uses the member's identity
-	grant  *config.Grant   // nil when replaying with an identity
+	grant  *config.Grant   // the member's keys for one session; nil when replaying with an identity
 	config *config.Party   // locates each session's data; nil if folder was given explicitly
 	folder string          // directory containing the member's data
 	absent []string        // members absent from the replayed session
@@ -114,8 +114,8 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 	return nil
 }
 
-// examineAccusation adds the finding of a member's replay to s.Outcome, if that member aborted the
-// session and its replay blames another member. failure is the error that ended the replay.
+// examineAccusation extends s.Outcome if the replayed member aborted the session and the replay
+// blames another member. The failure parameter is the error that ended the replay.
 func (s *Session) examineAccusation(failure error) {
 	accusation := s.accusation
 	accuser := accusation != "" && s.status.EndedBy == s.Bank.Party
@@ -233,7 +233,9 @@ func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 		return b.grantMachine(s, first, err)
 	}
 	if !s.Propagate.OwnKey() {
-		log := src.log // fallback: even without the key generation's log, KeyShare may find a backup
+		// Default to this session's log. KeyShare may find a backup of the share even if the key
+		// generation's log is unavailable.
+		log := src.log
 		if found, err := b.public.sources.sourceOf(s.KeySession()); err == nil {
 			log = found.log
 		}
@@ -247,8 +249,8 @@ func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 	return propagate.NewMachine(c, b.member)
 }
 
-// grantMachine builds the member's state machine from the grant's keys. A non-nil err is returned
-// unchanged.
+// grantMachine builds the member's state machine from the grant's keys. The err parameter is the
+// error from creating the first round; if non-nil, it is returned unchanged.
 func (b *bank) grantMachine(s *session.Description, first party.Round, err error) (*party.Machine, error) {
 	if err != nil {
 		return nil, err

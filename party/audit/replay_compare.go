@@ -36,8 +36,8 @@ type headInfo struct {
 	digest   [32]byte
 }
 
-// Compare compares two evidence files, record by record. If they differ, it returns the comparison
-// and [ErrRefuted].
+// Compare compares the sessions that two evidence files share, record by record. If the copies of a
+// session differ and neither is a prefix of the other, it returns the comparison and [ErrRefuted].
 func Compare(ctx context.Context, file1, file2 string, hooks client.Hooks) (*Comparison, error) {
 	a := newAudit(Options{Files: []string{file1, file2}, Hooks: hooks})
 	defer a.close()
@@ -128,9 +128,9 @@ func timeDifference(a, b *source, session party.Session, common []headInfo) stri
 }
 
 // compareParts compares the parts in two copies of a session, given their common heads. It returns
-// the number of identical broadcast parts and a description of the first difference, if any. isCut
-// means that the shorter copy ends early. That copy may then omit parts from its last round
-// onwards, and parts whose heads it does not contain.
+// the number of identical broadcast parts and a description of the first difference, if any. If
+// isCut is set, the shorter copy ends early. It may then omit a part if it also omits the part's
+// head, or if the part belongs to the copy's last round or a later one.
 func compareParts(
 	shorter, longer *source, session party.Session, common []headInfo, isCut bool,
 ) (same int, text string) {

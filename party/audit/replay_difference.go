@@ -134,9 +134,9 @@ func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules led
 	return text + "has been added since the session", err
 }
 
-// accountDifference describes how the member's accounts have changed since the session. The own
-// parameter holds the initial scores that the member sent to itself in the session, and tags holds
-// its first-round message to itself, recomputed from the current data.
+// accountDifference describes how the member's accounts have changed since the session. It uses two
+// of the member's messages to itself: tags is the first-round message, recomputed from the current
+// data, and own holds the initial scores from the log.
 func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
 	tags, own []byte) (string, error) {
 	key, err := b.public.key(ctx, s.KeySession())

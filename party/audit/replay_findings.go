@@ -179,11 +179,11 @@ func (s *Session) addFinding(f Finding) {
 	s.Findings = append(s.Findings, f)
 }
 
-// isRequired reports whether it is a serious finding if the part in slot is missing or altered. A
-// sealed part is required if the session completed its round. A broadcast part is required if the
-// session failed in its round, that round is decided by votes, and no vote lists the sender as
-// absent. Other broadcasts are checked by the auditor's state machine. Parts from a member that was
-// too late or had left are never required.
+// isRequired reports whether the part in slot must be present and unaltered for the session to pass
+// verification. A sealed part is required if its round was completed. A broadcast part is required
+// if the session stopped in the part's round, that round is decided by votes, and no vote lists the
+// sender as absent. The auditor's state machine checks the other broadcasts. Parts from a member
+// that was too late or had left are never required.
 func (s *Session) isRequired(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
 	if at < 0 || !sentIn(s.Rounds[at], slot.From) {
@@ -195,8 +195,9 @@ func (s *Session) isRequired(slot schema.Slot) bool {
 	return slot.Round < s.status.Round || s.State == session.Ended
 }
 
-// downgradeFindings clears Serious on findings about parts in the last complete round whose
-// recipient aborted the session. The missing or altered part may have caused the abort.
+// downgradeFindings marks a finding as not serious if it concerns a part in the last complete round
+// and the part's recipient aborted the session. The missing or altered part may have caused the
+// abort.
 func (s *Session) downgradeFindings() {
 	for i := range s.Findings {
 		slot, err := schema.ParseSubject(s.Findings[i].Subject)

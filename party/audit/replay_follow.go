@@ -24,7 +24,7 @@ func (r *replayer) follow(ctx context.Context, s *source, id string) ([]*session
 				return nil, err
 			}
 		}
-		if len(sessions) > 0 { // search again, since more members may have sent their manifests
+		if len(sessions) > 0 { // reload the session, since more members may have sent their manifests
 			latest, err := s.search(ctx, id)
 			if err != nil || s.consortium.Roster().Digest() == sessions[0].Roster.Digest() {
 				return latest, err

@@ -39,7 +39,7 @@ func newIndex() *index {
 	return x
 }
 
-// indexingLog wraps a log and indexes each part as it is read, to avoid fetching it twice.
+// indexingLog is a log that indexes parts as they are read, so that they need not be fetched twice.
 type indexingLog struct {
 	bus.Log
 	index *index

@@ -69,8 +69,8 @@ func (s *Session) refute(problem string) {
 }
 
 // membersPastEnd returns the members that signed a round after the one in which the replay stopped.
-// Key generations and protocol 6 are allowed one extra round. They withhold some parts until all
-// heads are on the log, and an honest member may have read those parts and advanced before another
+// One extra round is tolerated in key generations and protocol 6, which withhold some parts until
+// all heads are on the log. An honest member may have read those parts and advanced before another
 // member aborted.
 func (s *Session) membersPastEnd() []string {
 	last := s.status.Round
@@ -104,10 +104,10 @@ func (s *Session) setAborted(where string) {
 	}
 }
 
-// abortersAt returns the members that aborted where the replay stopped; history is the transcript
-// hash at that point. An abort signs the transcript hash from the start of its sender's round,
-// which may be the last replayed round or the one before. Aborts in round 0 are always included,
-// since there is no transcript yet.
+// abortersAt returns the members that aborted at the point where the replay stopped. The history
+// parameter is the transcript hash at that point. An abort carries the hash from the start of its
+// sender's round, so hashes from the last two replayed rounds also match. Aborts in round 0 always
+// match, since there is no transcript yet.
 func (s *Session) abortersAt(history [32]byte) (members []string) {
 	known := slices.Concat([][32]byte{history},
 		s.signed.transcripts[s.status.Round], s.signed.transcripts[s.status.Round-1])
@@ -126,7 +126,8 @@ func (s *Session) judgeFailure(where string, failure error, history [32]byte) {
 	s.Outcome = fmt.Sprintf("no result: %v", failure)
 	s.aborters = s.abortersAt(history)
 	switch {
-	case errors.Is(failure, party.ErrSplit): // includes too few members remaining after some were dropped for ErrSplit
+	// This case also applies if dropping members because of ErrSplit left too few to continue.
+	case errors.Is(failure, party.ErrSplit):
 		s.Outcome = unknownOutcome
 		s.Problem = fmt.Sprintf("in %s records are missing, or the members have seen different logs, "+
 			"or one has signed what it had not read", where)
@@ -148,8 +149,8 @@ func (s *Session) judgeFailure(where string, failure error, history [32]byte) {
 // unknownOutcome is reported when the records do not establish how a session ended.
 const unknownOutcome = "unknown, as the log failed verification"
 
-// gap returns a sentence listing the heads missing from the last replayed round. It returns "" if
-// none is missing or nobody signed a later round.
+// gap returns a sentence listing the heads missing from the last replayed round, ignoring members
+// that were voted absent. It returns "" if none is missing or nobody signed a later round.
 func (s *Session) gap() string {
 	var missing []string
 	hasLaterRound := false

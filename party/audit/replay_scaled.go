@@ -35,16 +35,16 @@ func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description,
 		return m, err
 	}
 	err = session.Reach(ctx, log, machine, func(party.Plan) (matched bool) {
-		// Unaccepted returns the matching once the machine reaches the "accept" round. That round
-		// exists from protocol 5 on, which the neighbourhood method requires.
+		// Unaccepted returns the matching once the machine reaches the "accept" round. The round
+		// exists because the neighbourhood method requires protocol 5 or later.
 		m, matched = propagate.Unaccepted(machine)
 		return matched
 	})
 	return m, err
 }
 
-// patchedRound wraps the first round of a propagation. It substitutes the field named own for the
-// message that the member sent to itself.
+// patchedRound wraps the first round of a propagation, replacing the message that the member sent
+// to itself.
 type patchedRound struct {
 	party.Round
 	own []byte

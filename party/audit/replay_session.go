@@ -27,7 +27,7 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 		return nil, err
 	}
 	if a.bank == nil || !a.bank.covers(described.Session) || (!one.Holds && !one.Unfinished) {
-		return one, nil // replaying a member on a log that failed verification could blame it wrongly
+		return one, nil // a log that failed verification could wrongly implicate the member
 	}
 	return one, a.bank.replay(ctx, s, one, described)
 }

@@ -43,9 +43,9 @@ func (s *Session) timeline() {
 	}
 }
 
-// joinAborts merges later rounds that contain an abort into the round in which the session ended,
-// whose number is given by last. The log stores an abort under a later round number if its sender
-// had already sent its messages.
+// joinAborts takes last, the number of the round in which the session ended, and merges into that
+// round any later rounds that contain an abort. The log stores an abort under a later number if the
+// sender had already sent its messages.
 func joinAborts(rounds []session.Round, last int) []session.Round {
 	list := []session.Round{}
 	for _, r := range rounds {
@@ -78,8 +78,8 @@ func (s *Session) waits(i int) []Wait {
 	return waitsOf(r, missing, s.signed.lastVoteTime(r.Round, next))
 }
 
-// lastVoteTime returns the time of the latest vote v with round < v.number < next, or the zero time
-// if there is none.
+// lastVoteTime returns the time of the latest vote whose round number is strictly between round and
+// next, or the zero time if there is none.
 func (s *signed) lastVoteTime(round, next int) time.Time {
 	var last time.Time
 	for _, v := range s.votes {
@@ -90,10 +90,10 @@ func (s *signed) lastVoteTime(round, next int) time.Time {
 	return last
 }
 
-// waitsOf returns the members that delayed round r, and by how long. For a missing member, the
-// delay runs from the last head to the abort or vote that ended the round. If nobody is missing,
-// the gap between the last two heads is attributed to the last sender. The decided parameter is the
-// time of the last vote, or zero.
+// waitsOf returns the members that delayed round r, and by how long. A missing member's delay lasts
+// from the last head until the abort or vote that ended the round. If nobody is missing, the last
+// sender's delay is the time between the last two heads. The decided parameter is the time of the
+// last vote, or zero.
 func waitsOf(r session.Round, missing []string, decided time.Time) []Wait {
 	var waits []Wait
 	var before, last time.Time // times of the last two heads

@@ -19,7 +19,7 @@ import (
 // record to a [View]. It does not decide whether records are valid, and does not retain them.
 type tracer struct {
 	ctx     context.Context
-	view    View // may be nil; cleared once it has shown a missing or altered sealed part
+	view    View // receives events, if non-nil; cleared after a missing or altered sealed part
 	source  *source
 	session *session.Description
 	machine *party.Machine
@@ -191,7 +191,7 @@ func (t *tracer) addManifest(part *DecodedPart, member string) {
 }
 
 // show sends e to the view, with a note about any members that left the session because of the
-// record. If err ends the session, show marks the record at fault, which is not necessarily e.
+// record. If err ends the session, show marks the faulty record or round, which need not be e.
 func (t *tracer) show(e Event, err error, left []error) {
 	var reasons []string
 	for _, reason := range left {

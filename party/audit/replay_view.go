@@ -30,8 +30,8 @@ type Event struct {
 	Purpose  string `json:"-"`     // purpose of the round
 
 	// Kind is "head", "page", "vote" or "abort" for a signed record, "part" for a broadcast part,
-	// "sealed" for a part sent to one member, or "unsigned" for an invalid head. A "fault" event
-	// only points to a faulty record or round.
+	// "sealed" for a part sent to one member, or "unsigned" for an invalid head. It is "fault" for
+	// an extra event that reports a problem with a record or round.
 	Kind     string    `json:"kind"`
 	From     string    `json:"from,omitempty"`
 	To       string    `json:"to,omitempty"`
