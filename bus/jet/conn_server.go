@@ -63,8 +63,8 @@ func CheckSnapshots(nc *Conn) error {
 	return nil
 }
 
-// CheckServer checks the connected server's version and payload limit for members that write
-// records of up to size bytes, and returns any problems.
+// CheckServer returns any problems with the connected server's version and payload limit. size is
+// the largest record that members will write, in bytes.
 func CheckServer(nc *Conn, size int) []*Problem { return serverProblems(nc, size, inSharedAccount(nc)) }
 
 func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem) {

@@ -28,8 +28,8 @@ const (
 // context's cause is context.DeadlineExceeded.
 //
 // Retrying a request that is still in transit would only queue the retry behind the original. The
-// clock therefore pauses twice: first until the request has reached the server, and again before
-// expiry, until everything the server has already sent has arrived.
+// timeout is therefore paused until the request has reached the server. Expiry is also delayed
+// until everything that the server has already sent has arrived.
 func (l *Log) withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, maxTransit)
 	ctx, expire := context.WithCancelCause(ctx)

@@ -110,7 +110,7 @@ type Config struct {
 	Stream    string // name of the log and of its common stream; a single subject token
 	Party     string // name of the party; a single subject token
 	Auditor   bool   // the party is read-only and has no streams of its own
-	Operator  bool   // the party has no streams or consumer, and reads from the log's own account
+	Operator  bool   // the party is the operator, which uses the log's account and has no streams or consumer
 	APIPrefix string // prefix of the JetStream API; DefaultAPIPrefix if empty
 	// Owner, if not nil, identifies the party's consortium, and makes Append refuse to write to
 	// another consortium's log. It requires DefaultAPIPrefix.
@@ -171,8 +171,8 @@ type Log struct {
 	absences absences
 	cache    headCache
 	damage   atomic.Pointer[damage] // non-nil while Tail is blocked by an undeliverable message
-	// idleOn identifies the connection on which Tail is waiting at the end of the log, as the
-	// reconnect count plus 1. It is 0 if Tail is not waiting there. See Current.
+	// idleOn is 0 unless Tail is waiting at the end of the log. It then holds the reconnect count
+	// plus 1, which identifies Tail's connection. See Current.
 	idleOn       atomic.Uint64
 	ignored      atomic.Uint64
 	rebuilt      atomic.Uint64
@@ -188,17 +188,17 @@ type Log struct {
 
 	sawOldServer atomic.Bool // a server older than 2.14 was seen; see usesPolling
 
-	origin   *Log        // for a handle created by Sibling, the original handle from New; otherwise nil
+	origin   *Log        // original handle that this sibling derives from; nil if New created this handle
 	answered atomic.Bool // this log or a sibling has replied to a probe; see Answers
 }
 
 var _ bus.Log = (*Log)(nil)
 
 // New returns a handle that uses nc, which must be connected. Unless cfg.Borrowed is set, nc must
-// have been created with [Options], and New installs an error handler in it, which calls the
-// previous handler in turn. New does not check that the streams exist, see [Prepare].
+// have been created with [Options], and New wraps nc's error handler with its own. New does not
+// check that the streams exist; see [Prepare].
 //
-// The caller closes nc. After that, every call returns an error that wraps bus.ErrClosed.
+// The caller closes nc. After that, Append, Get and Tail return an error that wraps bus.ErrClosed.
 func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -208,7 +208,8 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 	defer cancel()
 	var version string
 	var cluster bool
-	// If the connection drops, a flush fails as if it were closed, and the version is empty.
+	// Retry if the connection drops. The flush then returns ErrConnectionClosed, and the version is
+	// empty.
 	for try := 0; version == "" && try < 3; try++ {
 		if err := nc.FlushWithContext(ctx); err != nil && (nc.IsClosed() || !errors.Is(err, nats.ErrConnectionClosed)) {
 			return nil, fmt.Errorf("reach the NATS server: %w", translate(err))
@@ -243,8 +244,8 @@ func (l *Log) Stats() Stats {
 }
 
 // Unreplicated reports whether the log was stored on only one server of a cluster when Tail last
-// checked. The operator can fix this with Prepare. It returns false for a trial (demo) log, which
-// is allowed a single replica.
+// checked. The operator can fix this with Prepare. The result is false for a trial (demo) log,
+// which is allowed a single replica.
 func (l *Log) Unreplicated() bool { return l.unreplicated.Load() && !l.isTrial() }
 
 // api returns the subject for the given JetStream API call.

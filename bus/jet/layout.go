@@ -20,8 +20,8 @@ const (
 
 // Maximum message sizes in bytes, including headers.
 const (
-	// MaxHeadMessage is below the server's 64 KiB header limit, which leaves space for the headers
-	// that are added when a head is copied to the common stream.
+	// MaxHeadMessage is the limit for a head. It is below the server's 64 KiB header limit, because
+	// copying a head to the common stream adds headers.
 	MaxHeadMessage = 60_000
 	MaxPartMessage = bus.MaxRecord + 4<<10
 )

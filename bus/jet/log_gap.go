@@ -10,9 +10,9 @@ import (
 // ErrDamaged means that a server cannot deliver a message that it has stored.
 var ErrDamaged = errors.New("the log is damaged")
 
-// A message can be lost in transit, or missed because another process of the same party moved the
-// consumer. Unless the server provably skipped the message, the log is therefore reported as
-// damaged only after maxMisses failed attempts that span at least maxMissing.
+// The log is reported as damaged after maxMisses failed attempts to receive a message, spread over
+// at least maxMissing. One miss is not enough unless the server provably skipped the message: it
+// may have been lost in transit, or another process of this party may have moved the consumer.
 const (
 	maxMisses  = 3
 	maxMissing = 5 * time.Second
@@ -35,7 +35,7 @@ type damage struct {
 // reset to request it again. Readers must not skip a message, or they would disagree on the order
 // of the log.
 //
-// The caller sets skipped if the server provably never sent the message; the log is then marked as
+// If skipped is true, the server is known to have skipped the message, and the log is marked as
 // damaged at once. recordMiss returns an error when the damage has lasted for Config.RetryFor.
 func (r *reader) recordMiss(skipped bool) error {
 	r.synced = false
@@ -64,8 +64,8 @@ func (r *reader) recordMiss(skipped bool) error {
 	return nil
 }
 
-// markIntact resets the reader's count of missed deliveries. It also clears the handle's damage
-// report if that concerns a sequence number up to seq.
+// markIntact resets the reader's count of missed deliveries. If the log is marked as damaged at or
+// before message seq, it also clears that mark.
 func (r *reader) markIntact(seq uint64) {
 	r.gap = gap{}
 	if d := r.log.damage.Load(); d != nil && d.seq <= seq {

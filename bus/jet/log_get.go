@@ -48,8 +48,9 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 	return data, nil
 }
 
-// read makes one attempt to fetch a record's data. The error wraps bus.ErrNone if there is no
-// record, and also errIgnored if the stored message has an invalid size.
+// read makes one attempt to fetch a record's data. If there is no record, the error wraps
+// bus.ErrNone. If the stored message has an invalid size, the error wraps both bus.ErrNone and
+// errIgnored.
 //
 // The server's reply includes the message's stored headers, so a writer can hide its own message by
 // making it look like a status reply. This is harmless, because the writer could equally have

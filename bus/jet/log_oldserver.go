@@ -15,9 +15,9 @@ import (
 // deliveries only as a wake-up signal. Tail avoids temporary consumers, which would count against
 // the account's limits and could be placed on a lagging or partitioned replica.
 
-// leaderLease is how recently a leader must have heard from a majority for its reply to be
-// considered current. Followers answer a heartbeat every second, and start an election only after
-// four seconds without one.
+// leaderLease is how long a leader's replies are trusted after it last heard from a majority.
+// Followers answer a heartbeat every second, and start an election only after four seconds without
+// one.
 const leaderLease = 3 * time.Second
 
 // usesPolling reports whether the handle must poll for heads because a server older than 2.14
@@ -103,7 +103,7 @@ func (r *reader) pollOnce(ctx context.Context) error {
 		return nil
 	}
 	l.idleOn.Store(0)
-	// Call caughtUp again after an interruption, since its last call may have seen stale data.
+	// The last call of caughtUp may have seen stale data, so repeat it after an interruption.
 	r.needCaughtUp = r.needCaughtUp || !r.verified
 	if err := l.persist(ctx, r.findOwnHead); err != nil {
 		return err
@@ -118,9 +118,10 @@ func (r *reader) pollOnce(ctx context.Context) error {
 	return r.reportEnd()
 }
 
-// findEnd sets r.end to the common stream's last sequence number. If the client has reconnected,
-// the reply was late or the stream was recreated, findEnd clears r.verified. Log.Current is then
-// false until the reader has checked that the log still holds the last handled message.
+// findEnd asks the server for the common stream's last sequence number and stores it in r.end. It
+// clears r.verified if the client has reconnected, the request took longer than maxSilence or the
+// stream was recreated. Log.Current is then false until the reader has checked that the log still
+// holds the last handled message.
 func (r *reader) findEnd(ctx context.Context) error {
 	l := r.log
 	silence := time.AfterFunc(maxSilence, func() { l.idleOn.Store(0) })

@@ -16,7 +16,7 @@ import (
 )
 
 // pollBatch is the maximum number of messages that a polling reader requests at once. With heads of
-// maximum size, a batch is about 20 MB, which is less than a JetStream consumer may have in flight.
+// maximum size, a batch is about 20 MB, which is below a JetStream consumer's flow control limit.
 const pollBatch = 256
 
 // poll is the read loop for the operator, which has no consumer. It does not create one, because

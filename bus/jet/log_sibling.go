@@ -12,12 +12,12 @@ import (
 	"riskprop/bus"
 )
 
-// Timeouts for leader elections, which nats-server starts after 4 to 9 seconds. A running replica
-// keeps serving direct gets during an election, but a restarted one serves none until its stream
-// has a leader.
+// These timeouts limit the wait for a leader election. nats-server starts an election after 4 to 9
+// seconds. A running replica keeps serving direct gets meanwhile, but a restarted one serves none
+// until its stream has a leader.
 const (
 	electionTime   = 12 * time.Second
-	electionSpread = 3 * time.Second // time allowed for a log's election if another log already responds
+	electionSpread = 3 * time.Second // replaces electionTime if another log already responds
 )
 
 // Sibling returns the party's handle on another log, over the same connection.
@@ -60,7 +60,7 @@ func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 		return false, nil
 	}
 	origin, timeout := cmp.Or(l.origin, l), electionTime
-	if up, _ := origin.probe(ctx, members); up { // a persistent error is reported by the probes below
+	if up, _ := origin.probe(ctx, members); up { // ignore the error; if it persists, a later probe returns it
 		timeout = electionSpread
 	}
 	for pauses := new(backoff); time.Since(begun) < timeout; {

@@ -13,8 +13,8 @@ type absences struct {
 	since map[string]time.Time
 }
 
-// observe is called when Get finds no record under subject. It reports whether the record has been
-// missing for at least maxMissing, and if so clears the entries for all subjects.
+// observe records that Get found nothing under subject. It reports whether that record has been
+// missing for at least maxMissing, and if so forgets all recorded absences.
 func (a *absences) observe(subject string) bool {
 	const maxSubjects = 1 << 14
 	a.mu.Lock()
@@ -30,17 +30,18 @@ func (a *absences) observe(subject string) bool {
 	return lasting
 }
 
-// needsQuorum reports whether Get should check that the server has a quorum before concluding that
-// there is no record under subject. A server that is cut off from its cluster keeps serving direct
-// gets from its stale replica.
+// needsQuorum is called when Get finds no record under subject. It reports whether Get should check
+// that the server has a quorum. A server that is cut off from its cluster keeps serving direct gets
+// from its stale replica.
 func (l *Log) needsQuorum(subject string) bool {
 	hasConsumer := l.lastReceived.Load() != nil
 	return hasConsumer && InCluster(l.nc) && l.absences.observe(subject)
 }
 
 // awaitQuorum waits, for up to Config.RetryFor, until the connected server is part of a quorum. It
-// may switch servers. A polling handle tests for a quorum with currentInfo. Other handles reset the
-// party's consumer to its current position, which changes nothing but needs a quorum to succeed.
+// may switch servers. To test for a quorum, it resets the party's consumer to its current position,
+// which changes nothing but fails without a quorum. On servers older than 2.14 it calls currentInfo
+// instead.
 func (l *Log) awaitQuorum(ctx context.Context) error {
 	if l.usesPolling() {
 		_, err := l.currentInfo(ctx)

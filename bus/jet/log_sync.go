@@ -81,7 +81,7 @@ func (r *reader) reset(ctx context.Context) error {
 		}
 		return fmt.Errorf("%w: record %d is missing, perhaps because a replica lags behind", errLost, need)
 	}
-	// Schedule another call of caughtUp, since its last call may have seen stale data.
+	// The last call of caughtUp may have seen stale data, so schedule another.
 	r.synced = true
 	r.verified = r.last == 0
 	r.needCaughtUp = true
@@ -91,12 +91,12 @@ func (r *reader) reset(ctx context.Context) error {
 	return nil
 }
 
-// subscribe subscribes to the consumer's deliveries and moves the consumer to the last handled
-// message. Before subscribing, it moves the consumer to the end of the log; otherwise the server
-// would send up to 32 MB from the old position.
+// subscribe moves the consumer to the end of the log, subscribes to its deliveries, and moves it
+// back to the last handled message. Without the first move, the server would send up to 32 MB from
+// the old position.
 func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetResponse, error) {
-	// A reset to 0 does not move the consumer. It is the only way a member is permitted to get the
-	// consumer's info.
+	// A member may not request the consumer's info directly. A reset to 0 returns the info without
+	// moving the consumer.
 	info, err := r.log.moveConsumer(ctx, 0)
 	if err == nil && info.NumPending > 0 {
 		_, err = r.log.moveConsumer(ctx, info.Delivered.Stream+info.NumPending+1)
@@ -119,18 +119,18 @@ func (l *Log) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.Con
 	return info, err
 }
 
-// unsubscribe ends the subscription. This also discards the status messages that queued up during a
-// slow callback, each of which would trigger another reset.
+// unsubscribe ends the subscription and discards any status messages that queued up during a slow
+// callback. Each of those messages would otherwise trigger another consumer reset.
 func (r *reader) unsubscribe() {
 	if r.sub != nil {
-		r.sub.Unsubscribe() // fails only on a closed connection, which has no subscriptions
+		r.sub.Unsubscribe() // fails only if the subscription has ended or the connection is closing
 	}
 	r.sub, r.previous = nil, nats.SequencePair{}
 }
 
-// findOwnHead looks up the last head that this party wrote, and stores it in r.own. Tail does not
-// call caughtUp until it has received that head. Otherwise a restarted server that briefly reports
-// an outdated end of the log could make the party overlook a head that it has already published.
+// findOwnHead stores this party's last published head in r.own. Tail does not call caughtUp until
+// it has received that head. Otherwise the party could overlook the head, because a restarted
+// server may briefly report an outdated end of the log.
 //
 // The lookup is repeated before each consumer reset until the reader has handled a message, because
 // a partitioned server can return stale heads for several seconds.

@@ -92,10 +92,10 @@ type reader struct {
 
 	last         uint64          // sequence number of the last message handled or cached
 	digest       []byte          // SHA-256 of the last handled message's data
-	seen         map[string]bool // subjects seen so far that match filter, for skipping duplicates
+	seen         map[string]bool // set of handled subjects that match filter; used to skip duplicates
 	end          uint64          // server's latest estimate of the number of messages in the log
 	own          ownHead
-	needCaughtUp bool      // caughtUp must be called at the end of the log
+	needCaughtUp bool      // whether to call caughtUp on reaching the end of the log
 	synced       bool      // the consumer has been reset to this reader's position
 	verified     bool      // the log is known to still contain the last handled message
 	connection   uint64    // reconnect count when the reader last synced or polled
@@ -277,8 +277,8 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	seq := meta.Sequence.Stream
 	r.end = seq + meta.NumPending
 	next, isHead := r.recordOf(m, meta)
-	// Check whether this delivery came directly after that of message r.last, with none lost in
-	// between. Consumer sequence numbers are contiguous, and restart at 1 after each reset.
+	// follows is true if the previous delivery was message r.last and no delivery has been lost
+	// since. Consumer sequence numbers are contiguous, and restart at 1 after each reset.
 	follows := r.previous.Consumer > 0 &&
 		r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
@@ -304,7 +304,7 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 		// maxSilence.
 		return nil
 	case seq > r.last+1, !isHead:
-		if r.last == 0 { // a delivery for another process, sent before this reader's first sync
+		if r.last == 0 { // m was sent for another process, before this reader first reset the consumer
 			return nil
 		}
 		return r.recordMiss(follows)

@@ -12,9 +12,9 @@ const (
 	// bandwidth-delay product of 1 Gbit/s at 60 ms.
 	initialWindow = 2
 	maxWindow     = 16
-	// windowTime is the target time for transferring all the parts that may be in flight at once.
-	// It is short because heads and pings queue behind the parts, and a server drops a client that
-	// cannot receive its queued data within write_deadline (10 s by default).
+	// windowTime is the target time for transferring a full window of parts. It is short because
+	// heads and pings queue behind the parts. Also, a server drops a client that cannot receive its
+	// queued data within write_deadline (10 s by default).
 	windowTime = time.Second
 	// bulkSize is the minimum record size for which transfer time is a useful measure of bandwidth.
 	bulkSize = 256 << 10

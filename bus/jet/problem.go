@@ -34,7 +34,7 @@ const commonAdvice = "if only the common stream is affected, nothing is lost: ri
 // createAdvice is the remedy for a log that does not respond.
 const createAdvice = "check that the operator has run riskprop log create; if so, run riskprop doctor"
 
-// The cause and the remedy when the servers cannot reserve storage for a stream.
+// These messages give the cause and remedy when the servers cannot reserve storage for a stream.
 const (
 	disksTooSmall = "the servers' disks are too small for the quotas"
 	enlargeDisks  = "restart the servers with more free space or a higher limit " +
@@ -151,7 +151,7 @@ func translate(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrConnectionDraining):
 		return errClosed
-	case errors.Is(err, nats.ErrReconnectBufExceeded): // Options disables the reconnect buffer
+	case errors.Is(err, nats.ErrReconnectBufExceeded): // connections made with [Options] have no reconnect buffer
 		return errDisconnected
 	case errors.Is(err, nats.ErrMaxPayload):
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
@@ -186,8 +186,8 @@ func noResponders(err error) bool {
 	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrNoStreamResponse)
 }
 
-// errNoResponse adds advice to a "no responders" error. The what argument is "the log", followed by
-// the log's name if known.
+// errNoResponse adds advice to a "no responders" error. The message refers to the log by the string
+// what, such as "the log" or "the log NAME".
 func errNoResponse(what string, err error) error {
 	return fmt.Errorf("the server is up, but %s does not respond (%w): %s", what, err, createAdvice)
 }
@@ -200,8 +200,9 @@ func errHAAssets(err error) error {
 		askAdmin+"raise it, or delete old logs (riskprop forget); then run riskprop log create", ErrLimit, err)
 }
 
-// isOutOfStorage reports whether the error api indicates too little disk space for a stream. A
-// cluster reports this with the general code codeNoPeers, so the description is checked too.
+// isOutOfStorage reports whether an API error means that there is too little disk space for a
+// stream. A cluster reports this with the general code codeNoPeers, so the description is checked
+// too.
 func isOutOfStorage(api jetstream.APIError) bool {
 	return api.ErrorCode == codeNoRoom || strings.Contains(api.Description, "insufficient storage")
 }

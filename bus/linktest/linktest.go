@@ -42,7 +42,8 @@ const (
 	// backlog is the amount of data, measured in transmission time, that is read ahead and queued.
 	// The queue keeps the link busy when a goroutine wakes up late.
 	backlog = 50 * time.Millisecond
-	// segmentTime and maxSegment limit the transmission time and size of each forwarded segment.
+	// A forwarded segment takes up to about segmentTime to transmit and holds at most maxSegment
+	// bytes.
 	segmentTime = 5 * time.Millisecond
 	maxSegment  = 128 << 10
 )

@@ -23,9 +23,9 @@ const keptName = "riskprop.kept"
 const storeRemedy = "check that the server's user owns every file of the store, " +
 	"and that the disk works and has free space"
 
-// keeper prevents data loss when nats-server deletes a stream that it fails to open, which it does
-// at startup and when the stream is recreated. The keeper holds hard links to each stream's files
-// until the server has loaded the stream. Its methods can safely be interrupted at any point.
+// keeper protects streams from nats-server, which deletes a stream that it fails to open. This can
+// happen at startup and when the stream is recreated. The keeper holds hard links to each stream's
+// files until the server has loaded the stream. Its methods can safely be interrupted at any point.
 type keeper struct {
 	root   string // the store's JetStream folder
 	logger zerolog.Logger
@@ -41,7 +41,8 @@ func (k keeper) folders(parent string) []string {
 	return folders
 }
 
-// counterpart maps the stream directory <account>/<any>/<stream> to <account>/<parent>/<stream>.
+// counterpart replaces the next-to-last element of a stream directory's path with parent, giving
+// <account>/<parent>/<stream>.
 func counterpart(folder, parent string) string {
 	return filepath.Join(folder, "..", "..", parent, filepath.Base(folder))
 }
@@ -166,8 +167,8 @@ func isLoaded(ns *server.Server, account, stream string) bool {
 	return slices.ContainsFunc(info.Streams, func(s server.StreamDetail) bool { return s.Name == stream })
 }
 
-// containsBlocks compares two stream directories. It reports whether the first exists and holds a
-// hard link to every non-empty message block file in the second.
+// containsBlocks reports whether folder exists and holds a hard link to every non-empty message
+// block file in other. Both arguments are stream directories.
 func containsBlocks(folder, other string) (bool, error) {
 	blocks, err := os.ReadDir(filepath.Join(other, "msgs"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
