@@ -30,7 +30,7 @@ const challengeBits = 128
 type Statement struct {
 	Context            []byte // identifies the session and the position within it
 	Party              int    // prover's party number, starting at 1
-	Residues, Partials []byte // encoded with modular.Vector.Append
+	Residues, Partials []byte // batches of values, encoded with modular.Vector.Append
 }
 
 // ProofSize returns the size of a proof in bytes.
@@ -107,8 +107,8 @@ func (k *Key) bases(digest [32]byte, s Statement) *modular.Vector {
 	return modular.Concat(k.base, k.combine(digest, s.Residues))
 }
 
-// powers returns the claimed results of raising k.bases to the prover's key share: the prover's
-// verification key, and s.Partials combined into one value.
+// powers returns two values: the prover's verification key, and the combination of s.Partials. The
+// prover claims that they equal k.bases raised to its key share.
 func (k *Key) powers(digest [32]byte, s Statement) *modular.Vector {
 	return modular.Concat(k.residues.Vector(k.Verification[s.Party-1:s.Party]), k.combine(digest, s.Partials))
 }
@@ -159,7 +159,7 @@ func (k *Key) combine(digest [32]byte, data []byte) *modular.Vector {
 // hasConsistentVerificationKeys reports whether the verification keys agree with each other and
 // with k.Y. Each key is a partial decryption of Y^N, so any t+1 of them must yield the root Y, up
 // to sign, where t is the threshold. The check combines the first t keys with each remaining key in
-// turn. At least t+1 keys come from honest parties, so if it passes, the others are correct too, up
+// turn. At least t+1 keys come from honest parties, so success means that all keys are correct up
 // to sign.
 func (k *Key) hasConsistentVerificationKeys() bool {
 	keys, want := k.squares(k.residues.Vector(k.Verification)), k.squares(k.residues.Vector([]*big.Int{k.Y}))

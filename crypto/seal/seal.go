@@ -192,7 +192,8 @@ type Tagger struct {
 // NewTagger returns a Tagger that uses key.
 func NewTagger(key [32]byte) *Tagger { return &Tagger{mac: hmac.New(sha256.New, key[:])} }
 
-// Tag is like the package-level function [Tag] but uses t's key and does not allocate.
+// Tag is like the package-level function [Tag] but uses t's key. It reuses t's state to avoid
+// allocations.
 func (t *Tagger) Tag(parts ...[]byte) [16]byte {
 	t.mac.Reset()
 	t.write(parts...)

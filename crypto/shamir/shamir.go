@@ -59,16 +59,16 @@ func Lagrange(points []int, m *big.Int) []*big.Int {
 }
 
 // Combine returns f(0) in [0, m), where f is the polynomial over Z_m of degree below len(points)
-// with the value shares[k] at points[k]. It panics like Lagrange, and if the numbers of shares and
-// points differ.
+// with the value shares[k] at points[k]. It panics if the points are invalid (see [Lagrange]) or
+// len(shares) != len(points).
 func Combine(points []int, shares []*big.Int, m *big.Int) *big.Int {
 	checkShares(points, shares)
 	return dot(Lagrange(points, m), shares, m)
 }
 
 // Consistent reports whether some polynomial over Z_m of at most the given degree has the value
-// shares[k] (mod m) at points[k] for every k. Up to degree+1 points are always consistent. It
-// panics like Combine, and if degree is negative.
+// shares[k] (mod m) at points[k] for every k. Up to degree+1 points are always consistent. The
+// arguments must be valid for [Combine]. Consistent panics if degree is negative.
 func Consistent(points []int, shares []*big.Int, degree int, m *big.Int) bool {
 	checkPoints(points)
 	checkShares(points, shares)

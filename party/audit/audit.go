@@ -63,14 +63,14 @@ type Options struct {
 	Session    string   // ID of the session to audit; by default, all sessions in Files
 	Month      string   // alternative to Session: audit the latest started attempt of a month (YYYY-MM)
 	Consortium string   // consortium file with the trusted public keys; defaults to the one in Config
-	IgnoreLag  []string // members whose latest heads may be missing from the log, with only a warning
+	IgnoreLag  []string // members whose missing latest heads cause a warning rather than an error
 
-	// Agreed is an optional session file. The parameters that the members signed for that session
-	// must match it. If Month is also set, only that session and its retries are considered.
+	// Agreed optionally gives a session's expected parameters, which must match the ones that the
+	// members signed. If Month is also set, only this session and its retries are considered.
 	Agreed *config.Session
 
 	As     string // member whose computation is replayed, using the identity in Config
-	Grant  string // alternative to As: grant file with a member's session keys; see Hooks.Passphrase
+	Grant  string // file with a member's session keys, used instead of As; see Hooks.Passphrase
 	Data   string // data folder of the replayed member; defaults to the one in Config
 	Scores string // scores file to compare with the replayed member's scores
 
@@ -98,8 +98,8 @@ type Trace struct {
 	// Replaying is called before a propagation is replayed.
 	Replaying func(*session.Description)
 
-	// Follow, if set, is called to follow a live session. It must call t.Follow, and is responsible
-	// for reporting log outages.
+	// Follow, if set, is called with the tracker t of a live session. It must call t.Follow and
+	// report any log outages.
 	Follow func(ctx context.Context, t *session.Tracker, outage func() (jet.Outage, bool)) error
 
 	// View receives the events of the replay. If an evidence file is damaged, View still receives
@@ -174,11 +174,11 @@ func (r *Report) err() error {
 // Options and selects the sessions to verify.
 type audit struct {
 	Options
-	client   *client.Client // nil unless reading a live log
+	client   *client.Client // connection to the live log, or nil
 	now      func() time.Time
 	sources  *sourceSet
 	replayer *replayer
-	bank     *bank // nil unless a member's computation is replayed
+	bank     *bank // member whose computation is replayed, or nil
 	closers  []func()
 }
 
@@ -284,9 +284,12 @@ func errNoSession(id, source string) error {
 		"sessions (for an older one, set log in the configuration, or pass --consortium)", id, source)
 }
 
-// checkReplayOptions returns an error if the options for replaying a member do not fit the sessions
-// in r. That is the case if several propagations were replayed with the same data, if the grant's
-// session was not audited, or if there are no scores to compare with a.Scores.
+// checkReplayOptions checks the options for replaying a member against the sessions in r. It
+// returns an error if:
+//
+//   - several propagations were replayed with the same data
+//   - the grant's session was not audited
+//   - there are no scores to compare with a.Scores
 func (a *audit) checkReplayOptions(r *Report) error {
 	runs := 0
 	for _, s := range r.Sessions {

@@ -17,10 +17,10 @@ import (
 	"riskprop/party/session"
 )
 
-// Export copies the session selected by o.Session or o.Month from the log named in o.Config to a
-// new file. If the session uses a key from a separate key generation, that is copied too, unless
-// alone is true. Calling Export again resumes an interrupted export. If the file is missing a
-// message part that the session needed, the error wraps [ErrRefuted].
+// Export copies a session from the log named in o.Config to a new file. o.Session or o.Month
+// selects the session. Unless alone is true, Export also copies any separate session that generated
+// the key. Calling Export again resumes an interrupted export. If the file is missing a message
+// part that the session needed, the error wraps [ErrRefuted].
 func Export(ctx context.Context, o Options, file string, alone bool) error {
 	a := newAudit(o.forLog())
 	defer a.close()
@@ -104,9 +104,8 @@ func (a *audit) warnOfOtherRuns(ctx context.Context, exported *Session) {
 	}
 }
 
-// checkExport audits an exported file in which some message parts that the members signed are
-// missing. Only a replay can tell whether such a part was lost, or was never published because the
-// session did not need it.
+// checkExport audits an exported file that is missing some signed message parts. A part may have
+// been lost, or never published because the session did not need it. Only a replay can tell which.
 func (a *audit) checkExport(ctx context.Context, path string) error {
 	file, err := openFile(ctx, path)
 	if err != nil {
@@ -148,8 +147,8 @@ func errIncompleteExport(ctx context.Context, err error) error {
 	return fmt.Errorf(text+"%w", err)
 }
 
-// sessionsToExport returns the sessions in found. Unless alone is true, a session that uses a
-// separate key generation is preceded by it.
+// sessionsToExport returns the sessions in found. Unless alone is true, it inserts each separate
+// key generation before the session that uses its key.
 func sessionsToExport(found []*session.Description, alone bool) []party.Session {
 	var sessions []party.Session
 	for _, s := range found {

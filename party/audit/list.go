@@ -21,7 +21,7 @@ type Listing struct {
 	// Others holds the IDs of sessions whose signatures do not match the consortium's keys,
 	// typically because they belong to an earlier consortium.
 	Others   []string
-	Register *Register // nil unless the consortium file is an invitation
+	Register *Register // month-by-month report; nil unless the consortium file is an invitation
 
 	sources []string
 }

@@ -49,12 +49,12 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 	return listing, nil
 }
 
-// lister implements [register.Verifier]. It replays sessions for the register, and collects the
-// sessions within the period requested from [List] in a Listing.
+// lister implements [register.Verifier] by replaying sessions. It also adds a session to the
+// listing if it falls within the period passed to [List].
 type lister struct {
 	sources   map[*register.Source]*source
 	base      *replayer             // template for new replayers
-	replayers map[*source]*replayer // cached replayers, one for each source of key generations
+	replayers map[*source]*replayer // cache, keyed by the log or file that holds the key generation
 	listing   *Listing
 }
 

@@ -22,8 +22,8 @@ import (
 // hide an earlier result. If there is no such attempt, or a.Follow is set, it selects the latest
 // attempt.
 //
-// If a.Agreed is set, only that session and its retries are candidates. Otherwise, sessions that
-// the invitation names take precedence over any others.
+// If a.Agreed is set, the candidates are the session that it describes and any retries. Otherwise,
+// sessions named in the invitation take precedence.
 func (a *audit) findMonth(ctx context.Context) error {
 	if a.Month == "" {
 		return nil
@@ -75,11 +75,11 @@ func (a *audit) findMonth(ctx context.Context) error {
 	return nil
 }
 
-// attemptsOnLog returns the attempts that at least one member has started, across all runs of
-// a.Month, oldest first. If a.Follow is set, it includes attempts that nobody has started, so the
-// last element is the current attempt.
+// attemptsOnLog returns the attempts of all runs of a.Month, oldest first. It normally omits
+// attempts that no member has started. If a.Follow is set, it keeps them, so the last element is
+// the current attempt.
 func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Description, err error) {
-	s := *a.sources.first() // snapshot a copy, so that the original source still sees new records
+	s := *a.sources.first() // copy the source, so that the snapshot below does not freeze the original
 	if s.known.Invitation == nil {
 		return nil, fmt.Errorf("%s is not an invitation, so it has no months: use --session instead of --month",
 			a.Consortium)
@@ -146,9 +146,11 @@ func (a *audit) runIndex(s *session.Description) int {
 }
 
 // attemptsInFiles returns the sessions for a.Month in the evidence files, oldest first. The files
-// do not record the order of attempts, so it is inferred. Sessions are sorted by the invitation's
-// order of runs, if available, then by max_runs, which is raised when a month is repeated, and then
-// by attempt number.
+// do not record this order, so the sessions are sorted by:
+//
+//   - the order of runs in the invitation, if there is one
+//   - max_runs, which is raised when a month is repeated
+//   - attempt number
 func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Description, err error) {
 	for _, s := range a.sources.list {
 		sessions, err := a.sessionsOf(ctx, s)

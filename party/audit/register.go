@@ -29,8 +29,8 @@ type Register struct {
 	Total      total     `json:"total"`
 	Outside    []*entry  `json:"outside"` // sessions that belong to no row of Months
 
-	// UncheckedUntil is set if the invitation's first log is unavailable and may never have
-	// existed. It is the last month assigned to that log.
+	// UncheckedUntil is the last month assigned to the invitation's first log. It is set if that
+	// log is unavailable and nothing shows that it was ever created.
 	UncheckedUntil string `json:"unchecked_until,omitempty"`
 }
 
@@ -55,9 +55,8 @@ func (r *Register) complete(built *register.Result) {
 	r.Outside = publishEntries(built.Outside)
 }
 
-// row describes one month of the register. It is the public form of a [register.Row]: although the
-// types row and entry are unexported, their exported fields are reachable through Register and so
-// are part of this package's API.
+// row describes one month of the register. It is the public form of a [register.Row]. The exported
+// fields of row and entry are part of this package's API, because Register exposes them.
 type row struct {
 	Month      string         `json:"month"`
 	State      string         `json:"state"`
@@ -123,7 +122,7 @@ func publishEntries(entries []*register.Entry) []*entry {
 	return published
 }
 
-// total holds the number of released scores per bank, summed over all months of the register.
+// total holds the number of scores released to each bank over all months of the register.
 type total struct {
 	Released   map[string]int `json:"released"`
 	AtMost     bool           `json:"at_most,omitempty"`

@@ -11,9 +11,9 @@ import (
 	"riskprop/schema"
 )
 
-// addDeviations compares the audited sessions with the invitation and with the other sessions of
-// the same months, and records any deviations. The other sessions need no replay, because the
-// members' votes and the month's events on the log show which of them count towards max_runs.
+// addDeviations compares the audited sessions with the invitation and with other sessions of the
+// same months. It records any deviations. The other sessions are not replayed, because the log's
+// votes and month events show whether a session counts towards max_runs.
 func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
@@ -32,10 +32,9 @@ func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 	return err
 }
 
-// otherLogs opens the other logs that may hold sessions of a month. history holds that month's
-// terms from each edition of the invitation, each naming a log. otherLogs skips the audited log,
-// logs that the party may not read, and logs already archived by [SaveHeads]. It returns nil when
-// auditing files.
+// otherLogs opens the logs named in history, which holds one month's terms from each edition of the
+// invitation. It skips the audited log, logs that the party may not read, and logs already archived
+// by [SaveHeads]. It returns nil when auditing files.
 func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*source, error) {
 	own := a.sources.first()
 	if own.live == nil {

@@ -10,10 +10,10 @@ import (
 	"riskprop/party/config"
 )
 
-// Losses returns a message for each session that is recorded in the bank's local files but is
-// missing from its logs or has a different transcript there. It also reports unreadable local
-// files. It skips the months in p.Forgotten, logs that the bank may not read, and logs already
-// archived by [SaveHeads]. log must be the open log named by p.Log.
+// Losses checks the sessions recorded in the bank's local files against the logs. It returns a
+// message for each missing session, differing transcript and unreadable local file. It skips the
+// months in p.Forgotten, logs that the bank may not read, and logs already archived by [SaveHeads].
+// log must be the open log named by p.Log.
 func Losses(ctx context.Context, p *config.Party, known *config.Consortium, log *jet.Log) ([]string, error) {
 	forgotten, err := p.Forgotten()
 	if err != nil {

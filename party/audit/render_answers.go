@@ -314,8 +314,8 @@ func (s *Session) exclusions() []string {
 	return append(list, "Limits that the members had agreed on: "+s.agreedLimits()+".")
 }
 
-// agreedLimits describes two limits that the members agreed on: how many accounts a bank may have,
-// and how many of them may have exactly one payer at another bank.
+// agreedLimits describes the agreed limits on a bank's number of accounts, and on its number of
+// accounts with exactly one foreign payer.
 func (s *Session) agreedLimits() string {
 	accounts, single := "no limit on", "no limit on"
 	if s.manifest.MaxAccounts > 0 {
@@ -347,8 +347,8 @@ func (s *Session) privateDuties() (list []string) {
 	return list
 }
 
-// limits lists the questions that the audit cannot answer. bank is the session in which a member's
-// computation was replayed, or nil.
+// limits lists the questions that the audit cannot answer. If a member's computation was replayed,
+// the bank argument is the replayed session; otherwise it is nil.
 func (r *Report) limits(bank *Session) []string {
 	list := texts{"Whether a bank's data were true.",
 		"Times, and the order within a round, come from the servers. They are not signed, " +

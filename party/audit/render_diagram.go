@@ -19,12 +19,12 @@ const (
 	shortestBar  = 3
 )
 
-// minWaitScale is the minimum wait, in seconds, that a full-length bar represents. It keeps trivial
-// delays from standing out.
+// A full-length bar represents a wait of at least minWaitScale seconds, so that trivial delays do
+// not stand out.
 const minWaitScale = 10.0
 
-// diagram is the sequence diagram of a session: a table with a drawing for each stage, so that it
-// can break across pages.
+// diagram is the sequence diagram of a session. Each stage is drawn in its own table row, to allow
+// page breaks.
 type diagram struct {
 	Lanes     []string // member names, followed by schema.All for broadcasts
 	Lifelines string   // SVG path of the lanes' vertical lines, one unit high

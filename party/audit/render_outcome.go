@@ -8,10 +8,9 @@ import (
 	"riskprop/party/session"
 )
 
-// outcomeWording lists the substitutions that turn a [Session.Outcome] into the wording for
-// terminals and HTML pages. The original wording is also stored in the files that [SaveHeads]
-// writes. The patterns are anchored so that they do not alter a member's quoted reason for
-// aborting.
+// outcomeWording lists the substitutions that reword a [Session.Outcome] for terminals and HTML
+// pages. [SaveHeads] stores outcomes without these substitutions. The patterns are anchored so that
+// they do not alter a member's quoted reason for aborting.
 var outcomeWording = []struct {
 	stored *regexp.Regexp
 	shown  string
@@ -33,9 +32,9 @@ func displayOutcome(outcome string) string {
 	return outcome
 }
 
-// failures returns the sessions whose verified records show that they failed or were aborted. It
-// returns nil if any session failed verification for a reason other than being unfinished, because
-// the verdict reports that problem instead.
+// failures returns the sessions whose verified records show that they failed or were aborted. If
+// verification found a problem other than an unfinished session, failures returns nil, because the
+// verdict reports that problem instead.
 func (r *Report) failures() (failed []*Session) {
 	if r.broken() {
 		return nil
@@ -51,7 +50,7 @@ func (r *Report) failures() (failed []*Session) {
 // failure describes in one line who ended s, in which round, and why.
 func (s *Session) failure() string {
 	reason := strings.TrimPrefix(displayOutcome(s.Outcome), "no result: ")
-	if s.State == session.Failed { // the outcome of an abort already names the round
+	if s.State == session.Failed { // if s was aborted instead, reason already names the round
 		where := fmt.Sprintf("round %d (%s): ", s.status.Round, s.status.Name)
 		reason = "it failed in " + where + strings.TrimPrefix(reason, where)
 	}

@@ -26,8 +26,8 @@ func DealFrom(r io.Reader, p, q *big.Int, parties, threshold int) (*paillier.Key
 	d := paillier.Derivation{Parties: parties, Threshold: threshold, Kappa: shamir.MinKappa, N: n}
 	sharing := shamir.Integer{Parties: parties, Threshold: threshold, Kappa: d.Kappa}
 	phi := new(big.Int).Mul(new(big.Int).Sub(p, one), new(big.Int).Sub(q, one))
-	// KeyShare requires shares of a multiple of φ(N) that is Δ^-1 modulo N, where Δ = parties!.
-	// Share multiplies the secret by Δ, so choose it such that Δ·secret ≡ Δ^-1 (mod N).
+	// Let Δ = parties!. KeyShare requires shares of a multiple of φ(N) that is congruent to Δ^-1
+	// modulo N. Share multiplies the secret by Δ, so we need Δ·secret ≡ Δ^-1 (mod N).
 	secret := new(big.Int).Mul(phi, sharing.Delta())
 	secret.Mul(secret, sharing.Delta()).ModInverse(secret, n).Mul(secret, phi)
 	sums := sharing.Share(r, secret, secret)
