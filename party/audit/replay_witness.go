@@ -61,9 +61,9 @@ func (w *witness) Tail(ctx context.Context, after uint64, filter string,
 	}, func() error { return errReplayed })
 }
 
-// mustSendBefore reports whether r is the party's own head for the current round, which the party
-// must recompute before receiving it. If w.keyless is set, it returns false in rounds decided by
-// majority vote, because they require the key share.
+// mustSendBefore reports whether r is the party's own head for the current round. The party must
+// recompute that head before r is delivered. If w.keyless is set, the result is false in rounds
+// decided by majority vote, because those rounds require the key share.
 func (w *witness) mustSendBefore(r bus.Record) bool {
 	event, err := schema.Open(r.Subject, r.Data, w.machine.Session().Roster)
 	return err == nil && event.Slot.From == w.machine.Self() && event.Slot.Round == w.machine.Number() &&
@@ -71,9 +71,11 @@ func (w *witness) mustSendBefore(r bus.Record) bool {
 		!(w.keyless && w.machine.Majority())
 }
 
-// Get reads a record. It ends the replay if a withheld part (one published only after all the
-// round's heads) is missing, since that part will never arrive. Unless the party is waiting for
-// other members, Get hides the party's own heads of later rounds so that no round is skipped.
+// Get reads a record. It ends the replay if a withheld part is missing, since that part will never
+// arrive. (A withheld part is published after all the round's heads.)
+//
+// So that no round is skipped, Get hides the party's own heads of later rounds, unless the party is
+// waiting for other members.
 func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	slot, invalid := schema.ParseSubject(subject)
 	if invalid == nil && slot.Part == schema.HeadPart && len(w.machine.Waiting()) == 0 &&
@@ -88,8 +90,8 @@ func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// isLost reports whether the log has lost a part that the caller could not find. That is the case
-// if the party's signed head lists the part with a digest that matches data.
+// isLost reports whether a missing part was lost by the log. A part is considered lost if the
+// party's signed head lists it with the digest of data.
 func (w *witness) isLost(ctx context.Context, part schema.Slot, data []byte) bool {
 	head := part
 	head.To, head.Part = schema.All, schema.HeadPart

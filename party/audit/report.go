@@ -26,7 +26,7 @@ type Report struct {
 	Now        time.Time  `json:"now"`             // time of the audit, by the local clock
 	Files      []File     `json:"files,omitempty"` // input files and their digests
 	Consortium Consortium `json:"consortium"`
-	Sessions   []*Session `json:"sessions"` // a key generation comes before the propagation that uses its key
+	Sessions   []*Session `json:"sessions"` // audited sessions; each key generation precedes its propagation
 	Answers    []Answer   `json:"answers"`
 
 	// OtherConsortia lists the remaining consortia if the consortium changed between the audited
@@ -57,12 +57,13 @@ type Consortium struct {
 
 // Session is the audit result for one session.
 type Session struct {
-	Session      string          `json:"session"`
-	Protocol     string          `json:"protocol"`             // keygen or propagate
-	Holds        bool            `json:"holds"`                // the session's log passed verification
-	Unfinished   bool            `json:"unfinished,omitempty"` // Holds is false because the session has not ended
-	Outcome      string          `json:"outcome"`              // description of how the session ended
-	Problem      string          `json:"problem,omitempty"`    // why and where verification failed
+	Session  string `json:"session"`
+	Protocol string `json:"protocol"` // keygen or propagate
+	Holds    bool   `json:"holds"`    // the session's log passed verification
+	// Unfinished is true if Holds is false because the session has not ended.
+	Unfinished   bool            `json:"unfinished,omitempty"`
+	Outcome      string          `json:"outcome"`           // description of how the session ended
+	Problem      string          `json:"problem,omitempty"` // why and where verification failed
 	State        session.State   `json:"state"`
 	Code         string          `json:"code,omitempty"` // abort code, such as schema.AbortDeadline
 	Began        time.Time       `json:"began"`
@@ -120,7 +121,7 @@ type Session struct {
 	withholding bool // the replay stopped while members were holding back broadcasts until all heads arrived
 }
 
-// Parameter is a field of the manifest, which all members have signed.
+// Parameter is a field of the session's signed manifest.
 type Parameter struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
@@ -169,8 +170,8 @@ type Bank struct {
 	Difference string `json:"difference,omitempty"` // first mismatch in the records or the data
 	OtherData  bool   `json:"other_data,omitempty"` // the supplied data differ from the session's input
 	Unscored   int    `json:"unscored"`             // number of paying accounts at the bank that have no score
-	// SingleSource counts the accounts whose score could reveal the score of their only payer at
-	// another member bank.
+	// SingleSource counts the accounts that have payers at other member banks, but fewer than two
+	// with agreed amounts. Such an account's score could reveal a payer's score.
 	SingleSource int     `json:"single_source"`
 	Withheld     int     `json:"withheld"`             // number of scores suppressed by the min_sources setting
 	NotOpened    int     `json:"not_opened,omitempty"` // scores not released because of open_share or alert_share

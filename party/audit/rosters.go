@@ -27,8 +27,8 @@ func (s *source) sameRoster(other *source) bool {
 }
 
 // trust checks an exported file's roster and terms against known, the trusted consortium loaded
-// from path. Unless members were absent, it also replaces s.consortium with the trusted version,
-// which may differ in operator, auditor and server credentials.
+// from path. If no members were absent, it also replaces s.consortium with the trusted version. The
+// two may differ in operator, auditor and server credentials.
 func (s *source) trust(known *config.Consortium, path string) error {
 	roster := s.stated.Roster()
 	trusted := known.WithRoster(roster)
@@ -61,8 +61,8 @@ func (s *source) trust(known *config.Consortium, path string) error {
 }
 
 // checkThreshold returns an error if the threshold declared by the file matches neither the
-// manifest nor the invitation. The argument is the propagation manifest's threshold, which is 0
-// before protocol 6. Such sessions are not checked because they can predate the invitation.
+// manifest nor the invitation. signed is the propagation manifest's threshold, or 0 before protocol
+// 6. The check is skipped if signed is 0, because the session may predate the invitation.
 func (s *source) checkThreshold(signed int) error {
 	if signed == 0 || s.known == nil || s.known.Invitation == nil {
 		return nil

@@ -150,9 +150,9 @@ func isManifest(proto string, part []byte) bool {
 	return err == nil
 }
 
-// replayAll returns a replay summary for each session that satisfies [heads.Chain.IsJoint]. It uses
-// the summaries in reusable where possible. The remaining sessions need no summary, because their
-// heads describe them fully.
+// replayAll returns a replay summary for each session that satisfies [heads.Chain.IsJoint], taking
+// it from reusable where possible. The register derives the status of other sessions from their
+// heads.
 func (r *replayer) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
 	sessions, _, err := heads.Sessions(ctx, log.log, log.known, time.Time{})
 	if err != nil {

@@ -40,12 +40,12 @@ type source struct {
 	month      *evidence.Month    // terms declared by the file; may be nil
 	compared   bool               // the consortium is confirmed by a trusted file
 	log        bus.Log
-	live       *jet.Log                  // nil for a file
+	live       *jet.Log                  // connection to the live log; nil for a file
 	outage     func() (jet.Outage, bool) // reports server outages; nil for a file
 	sessions   []party.Session           // sessions listed in an exported file; nil for other sources
 	index      *index                    // records of an exported file; nil for other sources
 
-	logName string // empty if the file does not name its log
+	logName string // name of the log; empty if the file does not state it
 }
 
 func (s *source) isExport() bool { return s.index != nil }

@@ -24,7 +24,7 @@ func openLogs(ctx context.Context, p *config.Party, connected *source, logs []co
 	return liveSources(p, connected, logs, open), err
 }
 
-// liveSources returns a source for each of logs that has an entry in the open map.
+// liveSources returns a source for each log whose name is a key in open.
 func liveSources(p *config.Party, connected *source, logs []config.Log, open map[string]*jet.Log) []*source {
 	var sources []*source
 	for _, log := range logs {
@@ -66,7 +66,7 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, expected *source) 
 	logs := register.ReadableLogs(p, a.now())
 	candidates := logs
 	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == expected.logName })
-	// The party may be invited for a future month, whose log is not listed yet.
+	// The party may be invited for a future month, whose log ReadableLogs does not return yet.
 	if invited := expected.known.Invited(a.wantedMonth(p)); !isMember && invited != nil {
 		_, isMember = invited.Find(p.Name)
 		if isMember {

@@ -117,8 +117,8 @@ func (a *audit) checkLag(ctx context.Context, session string) error {
 	return a.client.CheckLag(ctx, s.live, a.IgnoreLag, session)
 }
 
-// connect connects to the log with p's current identity. It does so even if the replay uses a
-// former identity, because the servers no longer accept that one.
+// connect connects to the log with p's current identity, even if the replay uses a former identity.
+// The servers do not accept former identities.
 func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(), error) {
 	if a.bank != nil && a.Identity == "" {
 		a.client = a.bank.client

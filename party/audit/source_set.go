@@ -124,8 +124,8 @@ func (set *sourceSet) checkUncompared() error {
 	return nil
 }
 
-// checkRoster returns an error unless a session in a file, and its key generation, have the roster
-// that the file states.
+// checkRoster checks that the described session and its key generation both used the roster that s
+// declares. It also checks the declared threshold.
 func (set *sourceSet) checkRoster(s *source, described *session.Description) error {
 	if described.CheckRoster() != nil {
 		return fmt.Errorf("%w: %s lists different members or keys from those with which %s began: "+

@@ -78,9 +78,9 @@ func (s *Session) setCeilings(perMember map[string]int) {
 	}
 }
 
-// announced returns a line for each bank with its number of announced accounts, its ceiling and its
-// number of released scores. It skips banks without a ceiling unless the session has alerts. The
-// replay has already checked that members released scores only for the accounts flagged as alerts.
+// announced returns one report line per bank, showing its announced accounts, ceiling and released
+// scores. A bank without a ceiling is skipped unless the session has alerts. The replay has already
+// checked that each released score belongs to an alert.
 func (s *Session) announced() (list texts) {
 	for _, name := range s.members {
 		count, announced := s.Accounts[name]
@@ -102,8 +102,7 @@ func (s *Session) announced() (list texts) {
 	return list
 }
 
-// released returns report text stating how far the audit could verify alert_share, the limit on
-// released scores.
+// released describes what the audit could verify about alert_share, the limit on released scores.
 func (s *Session) released() string {
 	bound := "No bank announced more accounts than its agreed ceiling."
 	for _, a := range s.Alerts {

@@ -120,8 +120,8 @@ func (r *Report) bankVerified() string {
 	return fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
 }
 
-// holdsPrefix starts the verdict of a successful audit. It appears in every release's JSON output
-// and fixtures, so scripts may depend on it.
+// holdsPrefix starts the verdict of a successful audit. Released versions print it in their JSON
+// output, so scripts may depend on it.
 const holdsPrefix = "It holds: "
 
 // failedOpening reports whether the replay failed to reconstruct the alerts from the members'

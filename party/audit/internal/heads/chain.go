@@ -1,6 +1,6 @@
-// Package heads determines from a log's heads alone which sessions began, who took part, and which
-// transcripts a majority signed. A head is the signed record that ends a member's turn in a round.
-// Heads and manifests are all that remains of a retired log.
+// Package heads reads a log's heads and manifests to determine which sessions began, who took part,
+// and which transcripts a majority signed. A head is the signed record that ends a member's turn in
+// a round. Heads and manifests are saved when a log is retired.
 package heads
 
 import (
@@ -35,8 +35,7 @@ type position struct {
 	transcript [32]byte
 }
 
-// ReadChain reads the heads of a session, and follows its transcript as far as a majority has
-// signed it.
+// ReadChain reads a session's heads and builds the chain of transcripts that a majority signed.
 func ReadChain(ctx context.Context, log bus.Log, named party.Session) (*Chain, error) {
 	c := &Chain{Session: named, Senders: make(map[string]bool), rounds: make(map[int][]schema.Event),
 		pages: make(map[[32]byte][32]byte)}
@@ -68,7 +67,7 @@ func (c *Chain) add(r bus.Record) error {
 	return nil
 }
 
-// next returns the position after the given one, or false if no majority signed such a position.
+// next returns the position that follows at. It returns false if a majority did not sign one.
 func (c *Chain) next(at position) (position, bool) {
 	next := position{at.round + 1, at.after(c.digestsAt(at), 0)}
 	if c.isMajority(sendersOf(c.headsAt(next))) {
@@ -123,9 +122,9 @@ func (at position) after(digests [][32]byte, absent schema.Members) [32]byte {
 }
 
 // possibleTranscripts returns candidates for the transcript that follows a round decided by votes.
-// The result depends on which members were excluded. Votes list the absent members, but heads do
-// not reveal who sent invalid parts, so it also tries excluding all suspects together and each
-// member individually.
+// The transcript depends on which members were excluded. Votes list the absent members, but heads
+// do not reveal who sent invalid parts. The candidates therefore also cover the exclusion of any
+// one member, and of the whole set passed as suspects.
 func (c *Chain) possibleTranscripts(at position, suspects schema.Members) (list [][32]byte) {
 	choices := map[schema.Members]bool{0: true}
 	for _, vote := range c.votesAt(at) {
@@ -155,13 +154,14 @@ func (c *Chain) leadsTo(transcript string, without []string) bool {
 	return slices.ContainsFunc(c.trail, same) || c.endsIn(transcript, without)
 }
 
-// StopsAt reports whether the hex-encoded transcript belongs to the start or end of the chain's
-// last round, and no majority advanced beyond that round.
+// StopsAt reports whether the session stopped at the hex-encoded transcript. The transcript must
+// occur at the start or end of the chain's last round, and a majority must not have advanced
+// further.
 func (c *Chain) StopsAt(transcript string) bool {
 	last := c.last()
 	later := slices.DeleteFunc(slices.Clone(c.Aborts), func(e schema.Event) bool {
-		// A member that has already sent its head for round last.round+1 stores its abort under
-		// last.round+2, so only later aborts show that the session advanced.
+		// An abort in round last.round+2 does not show that the session advanced. A member stores
+		// its abort there if it has already sent its head for round last.round+1.
 		return e.Slot.Round <= last.round+2
 	})
 	isLast := fmt.Sprintf("%x", last.transcript) == transcript || c.endsIn(transcript, nil)
@@ -169,8 +169,7 @@ func (c *Chain) StopsAt(transcript string) bool {
 }
 
 // Confirms reports whether the chain contains the hex-encoded transcript. It also returns true if
-// the session appears to have run under a different roster, because its heads then cannot be
-// verified.
+// the heads cannot be verified because the session appears to have used a different roster.
 func (c *Chain) Confirms(transcript string) bool {
 	unknown := len(c.headsAt(c.trail[0])) == 0 && len(c.Senders) >= schema.MinMembers
 	silent := c.names(sendersOf(c.rounds[0]) &^ sendersOf(c.votesAt(c.last())))
@@ -220,8 +219,8 @@ func (c *Chain) describeGap() string {
 	if c.isMajority(c.sendersAfter(last.round) | sendersOf(slices.DeleteFunc(slices.Clone(c.votes), onTrail))) {
 		return fmt.Sprintf("the transcript hashes stop matching after round %d", last.round)
 	}
-	// If the last round is the first one decided by votes, each member of the previous round must
-	// have a head in it, unless that member aborted or a vote lists it as absent.
+	// If the last round is the first one decided by votes, it needs a head from each member of the
+	// previous round. Members that aborted or were voted absent are exempt.
 	missing := sendersOf(c.rounds[last.round-1]) &^ c.sendersAfter(last.round-1) &^ sendersOf(c.Aborts)
 	for _, vote := range c.votesAt(last) {
 		missing &^= c.setOf(vote.Head.Absent)

@@ -18,7 +18,7 @@ const maxCached = 512 << 20
 // index is a snapshot of a log's heads. Message parts are read from the underlying log.
 type index struct {
 	bus.Log
-	heads     []*bus.Record            // in log order; Data is nil unless cached
+	heads     []*bus.Record            // head records in log order; Data is nil unless cached
 	bySession map[string][]*bus.Record // by session ID: the session's heads and the month events that name it
 	bySubject map[string]*bus.Record
 }
@@ -31,7 +31,7 @@ func Index(ctx context.Context, log bus.Log) (bus.Log, error) {
 	switch log.(type) {
 	case *index:
 		return log, nil
-	case *archive.Log: // a file is cheap to read again
+	case *archive.Log: // no cache is needed, since rereading a file is cheap
 		capacity = 0
 	}
 	x := &index{Log: log, bySession: make(map[string][]*bus.Record), bySubject: make(map[string]*bus.Record)}

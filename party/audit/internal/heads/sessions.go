@@ -12,9 +12,9 @@ import (
 	"riskprop/schema"
 )
 
-// Sessions returns the sessions in log that have a signed manifest, in the order in which they
-// started. Heads stored before the time since are ignored. others lists the IDs of sessions whose
-// signatures match none of c's rosters.
+// Sessions returns the sessions in log that have a signed manifest, in starting order. It ignores
+// heads stored before the given time. The second result lists the IDs of sessions whose signatures
+// match none of c's rosters.
 func Sessions(
 	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
 ) (sessions []party.Session, others []string, err error) {

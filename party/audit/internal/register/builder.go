@@ -25,7 +25,7 @@ import (
 
 // Options specifies the period that a register covers and the party that builds it.
 type Options struct {
-	Since       time.Time     // if set, omit earlier months unless they have a session since this time
+	Since       time.Time     // optional start time; an earlier month is included if it has a later session
 	Until       string        // last month to include; empty means no limit
 	Party       *config.Party // party whose own records are compared with the logs; nil when offline
 	Readable    []string      // logs that Party may read; nil when offline
@@ -49,17 +49,19 @@ type Verifier interface {
 // Copy is one source's copy of a session.
 type Copy struct {
 	Session   party.Session
-	Described *session.Description // nil if the session has no valid manifest
+	Described *session.Description // description from the manifest; nil if there is no valid manifest
 	Source    *Source
-	KeySource *Source // source for replaying the session's key generation
+	KeySource *Source // source from which to read the session's key generation
 	Recent    bool    // whether a member joined at or after Options.Since
 }
 
 // Result is the content of a register.
 type Result struct {
-	From, Until    string
-	Omitted        []string // months between From and Until that Options.Since excludes
-	UncheckedUntil string   // last month of the invitation's first log, if nothing shows that this log existed
+	From, Until string
+	Omitted     []string // months between From and Until that Options.Since excludes
+	// UncheckedUntil is the last month of the invitation's first log. It is set if there is no
+	// evidence that this log existed.
+	UncheckedUntil string
 	Months         []*Row
 	Outside        []*Entry // sessions that belong to no row in Months
 	Others         []string // IDs of sessions since Options.Since whose signatures match no known roster
@@ -174,9 +176,9 @@ func (b *builder) examine(ctx context.Context, e *Entry) error {
 	return nil
 }
 
-// reportUnverified adds a deviation to each of copies, which failed verification. An attempt that
-// stopped before scores were sent, and did not violate its terms, gets a note instead. Because an
-// export may have been altered, it gets the note only if the log's copy fails at the same point.
+// reportUnverified adds a deviation to each given copy, all of which failed verification. It adds a
+// note instead if the attempt kept to its terms and stopped before scores were sent. An export may
+// have been altered, so it qualifies for the note only if the log's copy fails at the same point.
 func (b *builder) reportUnverified(ctx context.Context, copies []*Entry) error {
 	// spoiled holds the final transcript of each attempt that, according to a log or saved heads,
 	// stopped before scores were sent.
@@ -247,7 +249,7 @@ func (b *builder) checkLogComplete(e *Entry) {
 		history := b.survey.History(e.month)
 		name = history[0].Excerpt().Log
 		if slices.ContainsFunc(history, func(t config.Terms) bool { return !b.survey.hasLog(t.Excerpt().Log) }) {
-			return // the export does not name its log, which may be one that is unavailable
+			return // the export names no log, and may come from an unavailable one
 		}
 	}
 	live := slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.LogName == name && s.Saved == nil })

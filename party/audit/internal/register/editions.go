@@ -20,8 +20,8 @@ const (
 	TermsOther    = "other"
 )
 
-// compareTerms identifies the terms that a propagation's members signed, and compares the session
-// with them and with the latest edition of the invitation.
+// compareTerms compares a propagation with the terms that its members signed and with the latest
+// edition of the invitation.
 func (v *Survey) compareTerms(e *Entry) {
 	if e.Protocol != schema.Propagate || e.described == nil || !e.isJoint() {
 		return
@@ -72,15 +72,15 @@ func (e *Entry) isAttemptOf(t config.Terms) bool { return client.MonthTerms(t).O
 
 func (e *Entry) isSigned() bool { return e.signedTerms != [32]byte{} }
 
-// isOriginal reports whether t dates from the first edition, still applies, and is the only set of
-// terms that e's session ID ever had. Such terms can be identified without signed events.
+// isOriginal reports whether t appears in both the first and the latest edition, and e's session ID
+// never had other terms. In that case, the terms are known even without signed events.
 func (v *Survey) isOriginal(e *Entry, t, latest config.Terms) bool {
 	isRival := func(other config.Terms) bool { return other.Digest != t.Digest && e.isAttemptOf(other) }
 	return t.Digest == latest.Digest && !slices.ContainsFunc(v.History(e.month), isRival) && v.existed(t, 1)
 }
 
-// isDisputed reports whether more than t.Threshold() members stated terms other than t in their
-// last event before joining e's session.
+// isDisputed reports whether more than t.Threshold() members stated terms other than t. It
+// considers the last event that each member published before joining e's session.
 func (v *Survey) isDisputed(e *Entry, t config.Terms) bool {
 	last := make(map[string]statement)
 	for _, s := range v.bySession[e.Session] {
@@ -104,9 +104,9 @@ func credibleTerms(signers map[[32]byte]schema.Members, threshold int) [32]byte 
 	return digests[0]
 }
 
-// followedTerms returns the terms that e's members signed and e's deviations from them. If no
-// signed terms are known, it looks for matching terms in an edition that the members could have had
-// at the time.
+// followedTerms returns the terms that e's members signed, and lists how e deviates from those
+// terms. If no signed terms are known, it looks for a match among the editions that the members
+// could have had at the time.
 func (v *Survey) followedTerms(e *Entry, history []config.Terms) (config.Terms, texts) {
 	if e.isSigned() {
 		for _, t := range history {
@@ -139,10 +139,10 @@ func (v *Survey) existed(t config.Terms, edition int) bool {
 	return edition == 0 || slices.ContainsFunc(v.known.Invitation.AsOf(edition).History(t.Month), same)
 }
 
-// editionBound returns an edition number n such that at least one honest member had edition n or
-// older when e's session began. For each member, it takes the highest edition stated up to and
-// including that member's first event after e.joined. It returns 0 if too few members have such an
-// event.
+// editionBound returns a number n such that at least one honest member had edition n or older when
+// e's session began. It reads each member's events up to and including the first one after
+// e.joined, and takes the highest edition that they state. It returns 0 if too few members have an
+// event after e.joined.
 func (v *Survey) editionBound(e *Entry, t config.Terms) int {
 	statements := slices.SortedStableFunc(slices.Values(v.statements), func(a, b statement) int {
 		return a.stored.Compare(b.stored)
@@ -169,9 +169,9 @@ func (v *Survey) editionBound(e *Entry, t config.Terms) int {
 }
 
 // checkSuperseded returns the deviations of a session that follows an older edition. Editions are
-// undated, so the session deviates only if the members had already accepted a later edition or it
-// uses a retired key. Retired keys are tolerated in an attempt that has signed terms and sent no
-// scores.
+// undated, so the session deviates only if it uses a retired key or if its members had already
+// accepted a later edition. A retired key is tolerated if the terms were signed and no scores were
+// sent.
 func (v *Survey) checkSuperseded(e *Entry, followed, latest config.Terms) texts {
 	informed, credible := v.witnesses(e.month, v.statements, func(s statement) bool {
 		return int(s.Edition) > followed.Edition && s.stored.Before(e.Began)
@@ -198,7 +198,7 @@ func (e *Entry) differences(followed, latest config.Terms) texts {
 		"start_by": a.StartBy != b.StartBy, "mean_score": a.MeanScore != b.MeanScore,
 		"the ceilings": !maps.Equal(a.Ceilings, b.Ceilings), "the invitation's version": a.Version != b.Version,
 		"the file of bank codes":    followed.Codes != latest.Codes,
-		"the members or their keys": otherRoster && list == nil, // otherwise list already has the details
+		"the members or their keys": otherRoster && list == nil, // a non-empty list already describes the change
 		"the log":                   a.Log != b.Log && e.Log == "",
 	}
 	maps.DeleteFunc(changed, func(_ string, differs bool) bool { return !differs })

@@ -38,9 +38,9 @@ type Entry struct {
 	starts      map[string]time.Time // when each member sent its first head
 	maxRuns     int                  // run limit in the terms that the session followed
 	joined      time.Time            // when the last member sent its first head
-	source      *Source              // nil if the session is lost
+	source      *Source              // log or file that holds this copy; nil if the session is lost
 	named       party.Session
-	described   *session.Description // nil if the session has no valid manifest
+	described   *session.Description // description from the manifest; nil if there is no valid manifest
 	chain       *heads.Chain
 }
 
@@ -112,16 +112,16 @@ func (e *Entry) setReplay(r evidence.Replay) {
 	}
 }
 
-// isSpoiled reports whether a copy that failed verification is merely an attempt that stopped
-// before scores were sent, for example after one member's invalid head.
+// isSpoiled reports whether e, which failed verification, stopped before scores were sent. One
+// member's invalid head can cause this, for example.
 func (e *Entry) isSpoiled() bool {
 	prefix := evidence.Replay{Status: heads.StatusUnfinished, Transcript: e.Transcript}
 	return !e.Run && e.chain.StopsAt(e.Transcript) && e.chain.Contradiction(prefix, e.described) == ""
 }
 
 // merge combines the copies of each session into one entry with all their deviations. It keeps the
-// longest copy, breaking ties in favour of the first with a verified outcome. Copies whose
-// transcripts diverge are treated as separate sessions.
+// longest copy. Among equally long copies, it prefers the first with a verified outcome. Copies
+// whose transcripts diverge are treated as separate sessions.
 func merge(copies []*Entry) (entries []*Entry) {
 	places := make(map[evidence.Name][]int) // each session's indices in entries
 	for _, e := range copies {

@@ -49,13 +49,13 @@ func (b *builder) repeatedTerms(r *Row) (list []config.Terms) {
 	return list
 }
 
-// mayBeStale reports whether r's log is available only as saved heads that may predate a run of r's
-// month. Saved heads are considered final if:
+// mayBeStale reports whether a run of r's month could be missing because r's log is available only
+// as saved heads. A heads file is considered final if:
 //
-//   - the operator saved them, which it does when deleting the log;
-//   - a member saved them and the terms allow no absences, since a member saves them when it erases
-//     its state for the month and can no longer take part; or
-//   - they contain a round 0 head stored after the month's deadline.
+//   - the operator saved the file, which happens when the log is deleted;
+//   - a member saved the file and the terms allow no absences (a member saves heads when it erases
+//     its state for the month, and then cannot take part); or
+//   - the file contains a round 0 head stored after the month's deadline.
 func (b *builder) mayBeStale(r *Row) bool {
 	deadline := r.Agreed.Session.Deadline
 	isFinal := func(s *Source) bool {

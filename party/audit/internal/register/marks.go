@@ -31,8 +31,7 @@ type Mark struct {
 // Month returns the month of the session, or "" if unknown.
 func (m Mark) Month() string { return m.month }
 
-// Losses describes the sessions that are recorded in the bank's files but not confirmed by any of
-// logs.
+// Losses describes the sessions that the bank's files record but the given logs do not confirm.
 func Losses(
 	ctx context.Context, known *config.Consortium, logs []*Source, bank string, marks []Mark,
 ) ([]string, error) {
@@ -47,8 +46,9 @@ func Losses(
 	return losses, err
 }
 
-// findLosses calls lost once for each session that has a mark confirmed by neither a live log nor
-// saved heads. It skips sessions on unavailable logs that bank agreed to delete.
+// findLosses checks marks against the live logs and saved heads, and calls lost once for each
+// session with an unconfirmed mark. It skips a session if its log is unavailable and the given bank
+// agreed to delete that log.
 func (v *Survey) findLosses(ctx context.Context, bank string, marks []Mark, lost func(Mark, string)) error {
 	for _, own := range groupMarks(marks) {
 		m := own[0]
