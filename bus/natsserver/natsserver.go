@@ -162,8 +162,8 @@ func (s *Server) Reload(path string) error {
 	return nil
 }
 
-// reconnectReports limits logging while another server of the cluster is down: one in this many
-// failed reconnection attempts is logged as an error. There are several attempts a second.
+// reconnectReports is the number of failed reconnection attempts per logged error. While another
+// server of the cluster is down, there are several attempts a second.
 const reconnectReports = 600
 
 // readFile reads and checks a configuration file.

@@ -36,9 +36,9 @@ func checkStore(opts *server.Options) error {
 	return nil
 }
 
-// hasOrphans reports whether any of the given streams was created by a standalone server. That is
-// true of all streams in a store without cluster metadata. Merely starting in a cluster writes this
-// metadata, so hasOrphans also looks for unreplicated streams that are older than the metadata.
+// hasOrphans reports whether any of the given streams was created by a standalone server. This is
+// assumed if the store has no cluster metadata, or if a stream is unreplicated and older than that
+// metadata. The second test is needed because merely starting in a cluster writes the metadata.
 func hasOrphans(store fs.FS, streams []string) bool {
 	metadata, _ := fs.Glob(store, "*/_js_/_meta_")
 	if len(metadata) == 0 {

@@ -10,8 +10,8 @@ import (
 // use. The subjects have a wildcard in place of the log name, so they cover all of the consortium's
 // logs.
 type Grants struct {
-	Services []string // subjects for publishing requests and records
-	Streams  []string // subjects for subscriptions
+	Services []string // subjects to which the user may publish requests and records
+	Streams  []string // subjects to which the user may subscribe
 }
 
 // Prefixes of the granted subjects. The heads and parts prefixes are followed by
@@ -74,8 +74,8 @@ func getSent(u User) string { return get + parts + "*." + u.Name + ".*" }
 // miss former members.
 //
 // Instead, a subject mapping in u's account swaps the stream ($1) and recipient ($6) tokens of
-// these requests, so that they match only this import, which swaps them back. The swapped subject
-// needs no extra permission.
+// these requests. They then match only the import of getSent(u), which swaps the tokens back. The
+// swapped subject needs no extra permission.
 func importSubject(u User, service string) string {
 	subject := numberWildcards(localSubject(service))
 	if service == getSent(u) {

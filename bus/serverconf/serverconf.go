@@ -96,7 +96,7 @@ const MaxMembers = 31
 
 // User is a NATS user: a consortium member, the auditor, the operator or the viewer.
 type User struct {
-	Name string // letters, digits, "_" and "-" only; must not be "all"
+	Name string // user name, made of letters, digits, "_" and "-"; must not be "all"
 	NKey string // public user nkey, starting with "U"
 }
 
@@ -123,13 +123,13 @@ type Config struct {
 	// Members has 1 to 2*MaxMembers entries. The limit is doubled because departing and joining
 	// members both need accounts during a change of membership.
 	Members  []User
-	Auditor  *User // nil if there is none
+	Auditor  *User // the auditor's user, or nil if there is no auditor
 	Operator User
 	Viewer   string   // optional public nkey that lets a tool such as the nats CLI read stream metadata
 	Servers  []Server // either 1 or 3 servers
 
-	// CA is the PEM file of the CA that issued the servers' client-facing certificates. If it is
-	// empty, the servers cannot check their certificates against that CA.
+	// CA is the optional PEM file of the CA that issued the servers' client-facing certificates.
+	// The servers use it to check their own certificates.
 	CA string
 	// RouteSecret is the password that the servers of a cluster use to authenticate each other. A
 	// cluster requires one of at least 32 letters and digits.

@@ -29,11 +29,11 @@ func (t *Trial) Survivors(ns []*big.Int) []bool { return t.divisors.Coprime(ns) 
 // [Bases].
 func ScreenBase() *big.Int { return big.NewInt(4) }
 
-// Bases returns the index-th biprimality test base for each n in ns: an integer g in [2, n) with
-// Jacobi symbol (g/n) = 1 that depends only on seed, n and index. During key generation, seed is
-// the transcript before the "confirm" round. That transcript covers all messages that determine ns,
-// so nobody can choose a modulus after seeing its bases. The base is the first g = 2 +
-// sample.Below(n-2) with symbol 1 drawn from the stream
+// Bases returns one biprimality test base for each n in ns. A base is an integer g in [2, n) with
+// Jacobi symbol (g/n) = 1. It depends only on seed, n and index, which numbers the tests. During
+// key generation, seed is the transcript before the "confirm" round. That transcript covers all
+// messages that determine ns, so nobody can choose a modulus after seeing its bases. The base is
+// the first g = 2 + sample.Below(n-2) with symbol 1 drawn from the stream
 //
 //	sample.Hash("riskprop/biprime base", seed, n big-endian, index as 64 bits big-endian).
 //
@@ -96,11 +96,10 @@ func Exponent(i int, n, pi, qi *big.Int) *big.Int {
 	return e.Rsh(e, 2)
 }
 
-// Passes reports whether n passes the biprimality test for one base g, that is, whether v[0] ≡
-// ±v[1]·v[2]·… (mod n) [BF97]. Each element of v is g raised to one party's [Exponent] modulo n,
-// starting with party 1, and g has Jacobi symbol 1. If n is the product of two different primes ≡ 3
-// (mod 4), it passes for every such g. The test fails if a value is not coprime to n. Passes panics
-// if there are fewer than two values.
+// Passes reports whether n passes the biprimality test [BF97] for one base g, which must have
+// Jacobi symbol 1. v[i] is g raised to the [Exponent] of party i+1, modulo n. The test requires
+// that v[0] ≡ ±v[1]·v[2]·… (mod n) and that the values are coprime to n. A product of two different
+// primes ≡ 3 (mod 4) passes for every such g. Passes panics if there are fewer than two values.
 func Passes(n *big.Int, v []*big.Int) bool {
 	if len(v) < 2 {
 		panic("biprime: the test needs the powers of at least two parties")

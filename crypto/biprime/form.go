@@ -16,8 +16,8 @@
 // [Exponent], [Passes], [Tests]).
 //
 // All functions are deterministic and treat all candidates in a batch alike, so every party finds
-// the same survivors. Pieces and exponents are secret. Everything else is public, including each
-// party's index.
+// the same survivors. Pieces, exponents and the random values behind them, including the results of
+// [Form.Units], are secret. Everything else is public, including each party's index.
 //
 // This package is exported for riskprop's own protocol. Programs should use
 // [riskprop/party/riskprop].
@@ -91,7 +91,7 @@ type Form struct {
 	Expected int
 
 	sieve   *modular.Divisors // the prime factors of M
-	choices *big.Int          // Piece adds k·Step to its result, for a random k in [0, choices)
+	choices *big.Int          // number of multiples of Step from which Piece picks one at random
 	start   *big.Int          // first multiple of Step above the smallest allowed factor
 	inverse *big.Int          // M^-1 mod M0
 }
@@ -155,7 +155,8 @@ func (f *Form) choosePrimes() bool {
 // and the primes in excluded.
 func (f *Form) setExpected(excluded []int) {
 	const million = 1_000_000
-	inverse := big.NewInt(int64(f.Bits) / 2 * 693_147 / 2) // 693_147 is ln(2)·10^6; the last /2 is (l-1)/l for l = 2
+	// Start with ln(2^(Bits/2)) in millionths, halved because the candidates are odd.
+	inverse := big.NewInt(int64(f.Bits) / 2 * 693_147 / 2)
 	for _, prime := range excluded {
 		inverse.Mul(inverse, big.NewInt(int64(prime-1))).Quo(inverse, big.NewInt(int64(prime)))
 	}
@@ -173,9 +174,9 @@ func (f *Form) chooseRanges() {
 	width.Sub(width, lo)
 	width.Quo(width, big.NewInt(int64(f.Parties)))
 
-	// Piece adds at most (choices-1)·Step <= width - 2·Step to a residue below Step, so the sum is
-	// below width - Step. The spare Step is for party 1, whose offset f.start exceeds lo by up to
-	// Step.
+	// Piece starts with a residue below Step and adds at most (choices-1)·Step <= width - 2·Step.
+	// The sum is thus below width - Step. This gap is needed because party 1 also adds f.start,
+	// which exceeds lo by up to Step.
 	f.choices = new(big.Int).Quo(width, f.Step)
 	f.choices.Sub(f.choices, one)
 

@@ -88,8 +88,8 @@ func (e *SlotError) Error() string {
 // negative.
 func (l Packing) Unpack(m *big.Int, count int) ([]*big.Int, error) { return l.UnpackUpTo(m, count, 1) }
 
-// UnpackUpTo is like [Packing.Unpack] but accepts slot values up to limit·2^ScaleBits, which may
-// extend into the guard bits.
+// UnpackUpTo is like [Packing.Unpack] but accepts slot values up to limit·2^ScaleBits. Such values
+// may use the slot's guard bits.
 func (l Packing) UnpackUpTo(m *big.Int, count int, limit uint16) ([]*big.Int, error) {
 	if m.Sign() < 0 || count < 0 {
 		panic("fixed: negative plaintext or count")

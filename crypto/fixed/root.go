@@ -39,8 +39,8 @@ func sqrtShifted(n uint64) uint64 {
 	return x
 }
 
-// Root is the fixed-point square root of an account's degree, the sum of its edge weights. It is
-// either 0 or at least 1, because amounts are whole numbers of ten-thousandths.
+// Root is the fixed-point square root of an account's degree (the sum of its edge weights). A
+// nonzero Root is at least 1, because edge weights are square roots of integers; see [Amount.Sqrt].
 type Root struct{ scaled *big.Int }
 
 // RootOf returns the square root of degree, which must be a sum of [Amount.Sqrt] results.

@@ -13,7 +13,7 @@ import (
 // a/(i+1)^b in iteration i = 0, 1, 2, ... The schedule restarts with every period. The zero value
 // is not a valid schedule; Resolve returns an error for it.
 type Schedule struct {
-	values []float64 // one constant, one value per iteration, or the a and b of a/(i+1)^b
+	values []float64 // a constant δ, one δ per iteration, or the formula's a and b if decay is set
 	decay  bool
 }
 

@@ -9,7 +9,7 @@ type Circuit struct {
 	terms   [][]Vector // shares of the unprocessed bits, indexed by [bit][term]; the current bit is first
 	carries []Vector   // each adder's carry into the current bit
 
-	// Results for the bits already processed, indexed by bit.
+	// masks and rungs hold one entry for each bit processed so far.
 	masks []Vector
 	rungs [][4]Vector // shares of the comparison results, one per Rung.Quarter; see [Circuit.Flags]
 }
@@ -21,10 +21,10 @@ func NewCircuit(terms [][]Vector) Circuit {
 	return Circuit{terms: terms, carries: slices.Repeat([]Vector{none}, len(terms[0])-1)}
 }
 
-// needsQuarters reports whether the round for the given bit computes three extra products, the
-// flags for the thresholds 1.25, 1.5 and 1.75 times 2^bit (see [Circuit.Flags]). Bits with four
-// rungs need them. So does the bit just below lowestBit, because each round reuses one of the
-// previous round's products.
+// needsQuarters reports whether the round for the given bit computes flags for the thresholds 1.25,
+// 1.5 and 1.75 times 2^bit (see [Circuit.Flags]). This takes three extra products. It is true for
+// bits with four rungs, and also for lowestBit-1, because the round for lowestBit reuses one of
+// those products.
 func needsQuarters(bit int) bool { return hasFourRungs(bit) || hasFourRungs(bit+1) }
 
 // Products returns the number of vector multiplications in the round for the given bit.
@@ -83,6 +83,6 @@ func (c Circuit) Next(products Vector) Circuit {
 // number that is below all higher rungs, this is equivalent to being at least the threshold.
 func (c Circuit) Flags(r Rung) Vector { return c.rungs[r.Bit][r.Quarter] }
 
-// Mask returns the party's shares of the given bit of the mask, the sum of all terms but the last.
-// Opening the mask reveals the full sum to any party that knows the last term.
+// Mask returns the party's shares of the given bit of the mask. The mask is the sum of all terms
+// but the last, so opening it reveals the full sum to any party that knows the last term.
 func (c Circuit) Mask(bit int) Vector { return c.masks[bit] }

@@ -9,17 +9,17 @@ import (
 const Fraction = 26
 
 const (
-	// lowestBit sets the lowest threshold of the ladder, 2^lowestBit. A secret-shared number can
-	// exceed its true value by up to 15, so the threshold must be higher than that, or a true value
-	// of 0 could become an alert.
+	// lowestBit sets the lowest threshold of the ladder, 2^lowestBit. Carries from discarded low
+	// bits can add up to 15 to a number (party/PROTOCOL.md, section 4). The threshold must exceed
+	// this error, or a true value of 0 could become an alert.
 	lowestBit = 6
 	// tieBreakBits limits the precision of tie-breaking. If more candidates reach a rung than can
 	// be chosen, they are compared on at most this many bits below the rung's leading bit.
 	tieBreakBits = 12
 )
 
-// Rung is the threshold 2^Bit·(1 + Quarter/4). The ladder has four rungs per power of two below
-// 2^Fraction, and one per power of two from there up.
+// Rung is one of the fixed thresholds that make up the ladder. Its value is 2^Bit·(1 + Quarter/4).
+// There are four rungs per power of two below 2^Fraction, and one per power of two from there up.
 type Rung struct{ Bit, Quarter int }
 
 // value returns the rung's threshold as an integer.
@@ -48,22 +48,22 @@ func (r Rung) below() Rung {
 // candidates are dropped, and the rest are compared by their lower bits. Remaining ties are broken
 // by position. Methods do not modify the receiver.
 type Descent struct {
-	Chosen     []uint32 // positions chosen so far, highest threshold first; limited by the budget
+	Chosen     []uint32 // positions chosen so far (at most the budget), highest threshold first
 	Candidates []uint32 // undecided positions in ascending order; empty once the descent is done
-	Crowded    int      // number of candidates that reached the first threshold to overrun the budget, or 0
+	Crowded    int      // number of candidates flagged in the crowded step, or 0 if there was none
 	Tied       int      // number of candidates rejected by the final tie-break on position
 
 	budget int
-	rung   Rung   // rung for the next comparison; selects a single bit (Quarter 0) once Crowded > 0
+	rung   Rung   // rung for the next comparison; after the crowded step, it tests a single bit
 	floor  uint64 // inclusive lower bound on the candidates' numbers; 0 until Crowded > 0
-	last   int    // lowest value of rung.Bit at which candidates are still compared
+	last   int    // index of the lowest bit to compare
 
 	ceiling uint64  // exclusive upper bound on the candidates' numbers
 	ranges  []Range // ranges[i] bounds the number at position Chosen[i]
 }
 
-// NewDescent returns a Descent that chooses up to budget entries from a list of numbers below
-// 2^bits. The positions argument is the length of the list.
+// NewDescent returns a Descent for a list with the given number of positions. It chooses at most
+// budget of them. The numbers in the list must be below 2^bits.
 func NewDescent(positions, budget, bits int) Descent {
 	d := Descent{budget: budget, rung: Rung{Bit: bits - 1}, last: lowestBit, ceiling: math.MaxUint64}
 	if budget > 0 {
@@ -107,12 +107,13 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 	switch {
 	case next.floor == 0:
 		next.rung = d.rung.below()
-	case d.floor == 0: // first step to exceed the budget
+	case d.floor == 0: // the flagged candidates exceed the budget for the first time
 		next.Crowded = len(above)
 		next.last = max(lowestBit, d.rung.Bit-tieBreakBits)
 		next.rung = Rung{Bit: d.rung.Bit - 1}
 		if hasFourRungs(d.rung.Bit) {
-			// The rung's Quarter has already determined the next two bits.
+			// Skip the next two bits, which the comparisons with quarter rungs have already
+			// revealed.
 			next.rung.Bit -= 2
 		}
 	default:

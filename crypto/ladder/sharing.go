@@ -25,8 +25,8 @@ type Sharing struct{ Parties, Threshold int }
 // Planes returns the number of bit planes in a [Vector], which is the b of GF(2^b).
 func (s Sharing) Planes() int { return bits.Len(uint(s.Parties)) }
 
-// Multipliers returns 2t+1. In a multiplication, the first 2t+1 parties reshare the products of
-// their shares.
+// Multipliers returns the number of parties that reshare their products in a multiplication. These
+// are the first 2t+1 parties.
 func (s Sharing) Multipliers() int { return 2*s.Threshold + 1 }
 
 // Embed converts a packed bit list to a vector of the field elements 0 and 1.
@@ -42,8 +42,8 @@ func (s Sharing) seeded(dealer, party int) bool {
 	return (party-dealer+s.Parties)%s.Parties < s.Threshold
 }
 
-// Dealt returns the length in bytes of the message from dealer to party, for a vector whose Len is
-// size.
+// Dealt returns the length in bytes of the message that [Sharing.Deal] produces for party. size is
+// the [Vector.Len] of the secret.
 func (s Sharing) Dealt(dealer, party, size int) int {
 	if s.seeded(dealer, party) {
 		return seedSize
@@ -51,10 +51,9 @@ func (s Sharing) Dealt(dealer, party, size int) int {
 	return s.Planes() * size
 }
 
-// Deal splits secret into shares and yields each party's index with the message for that party,
-// including the dealer itself. The first Threshold messages are seeds that expand to pseudorandom
-// shares. These shares and the secret determine the polynomial, from which the other shares are
-// computed.
+// Deal splits secret into shares. For each party, including the dealer, it yields the party's index
+// and message. The first Threshold messages are seeds that expand to pseudorandom shares. These
+// shares and the secret determine the polynomial, from which the other shares are computed.
 func (s Sharing) Deal(dealer int, secret Vector, random io.Reader) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
 		points, values := []int{0}, []Vector{secret}

@@ -12,7 +12,7 @@ import (
 const (
 	heavy      = 1  // each element costs about one exponentiation
 	cheap      = 16 // each element costs about one multiplication or less
-	cheapPacks = 4  // each element is a group of residues (a pack) costing about one multiplication or less
+	cheapPacks = 4  // like cheap, but each element is a group of residues; see eachPack
 )
 
 // chunksPerWorker is the number of chunks per goroutine that spread aims for. More chunks balance
@@ -46,7 +46,7 @@ func spread(n, grain int, work func(chunks iter.Seq2[int, int])) {
 }
 
 // each calls work in parallel for every i in [0, n). Each call receives a worker with enough free
-// scratch memory for the given number of packs.
+// scratch memory for the given number of packs (groups of residues).
 func (c *context) each(n, grain, packs int, work func(w *worker, i int)) {
 	spread(n, grain, func(chunks iter.Seq2[int, int]) {
 		w := c.worker(packs)
@@ -67,8 +67,8 @@ func (c *context) eachPack(n, grain, packs int, work func(w *worker, from, to in
 	c.each(ceilDiv(n, lanes), grain, packs, func(w *worker, p int) { work(w, p*lanes, min(n, (p+1)*lanes)) })
 }
 
-// fill computes a new vector of n residues in parallel, calling work once per pack. work must store
-// the pack's residues in out; its at argument is the index of the first of them in the vector.
+// fill computes a new vector of n residues in parallel. It calls work once per pack (see eachPack).
+// Each call must write to out, the section of the vector that starts at index at.
 func (r *Ring) fill(n, grain, packs int, work func(w *worker, out []uint64, at int)) *Vector {
 	v := r.empty(n)
 	r.context.eachPack(n, grain, packs, func(w *worker, from, to int) { work(w, v.residues(from, to), from) })

@@ -225,14 +225,14 @@ func newKey(name string) jet.Credentials {
 
 func (s *Site) path(name string) string { return filepath.Join(s.dir, name) }
 
-// write writes a file that only its owner can read.
+// write writes a file that only its owner can read, and returns its path.
 func (s *Site) write(t testing.TB, name string, data []byte) string {
 	t.Helper()
 	must(t, os.WriteFile(s.path(name), data, 0o600))
 	return s.path(name)
 }
 
-// must fails the test on an error.
+// must fails the test if err is not nil.
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
