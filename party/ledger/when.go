@@ -15,8 +15,8 @@ type Date uint32
 // String formats d as YYYY-MM-DD.
 func (d Date) String() string { return fmt.Sprintf("%04d-%02d-%02d", d/10000, d/100%100, d%100) }
 
-// parseDate parses a YYYY-MM-DD date, optionally followed by a time. It returns 0 for any other
-// text.
+// parseDate parses a YYYY-MM-DD date, ignoring any suffix that starts with "T" or a space. It
+// returns 0 for any other text.
 func parseDate(text string) Date {
 	hasDateShape := len(text) >= 10 && text[4] == '-' && text[7] == '-'
 	hasBadSuffix := len(text) > 10 && text[10] != 'T' && text[10] != ' '

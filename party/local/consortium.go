@@ -31,7 +31,7 @@ type Consortium struct {
 	publics  []config.Public // members' public identities
 	members  []*member       // all members, in roster order
 	sessions []party.Session // successfully completed sessions
-	server   *logServer      // set by Start; nil in tests that supply their own log
+	server   *logServer      // embedded server; nil in tests that supply their own log
 	hooks    client.Hooks
 }
 
@@ -194,8 +194,8 @@ type failures struct {
 	peerAbort error // first error that reports a peer's abort
 }
 
-// add records a member's error and cancels the other members, unless err reports a peer's abort. In
-// that case the failure began elsewhere, and the others will read the abort from the log.
+// add records a member's error. It also cancels the other members, unless err reports a peer's
+// abort. In that case the failure began elsewhere, and the others will read the abort from the log.
 func (f *failures) add(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

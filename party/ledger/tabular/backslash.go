@@ -100,9 +100,9 @@ func (s *scanner) masked(at int) (string, bool) {
 	return line, ok
 }
 
-// narrow reduces s.possible to the dialects that best fit the record starting at s.peek(at). If
-// backslashes could still be either text or escapes, and Options.Reopen is set, narrow scans the
-// whole input for a row that decides.
+// narrow reduces s.possible to the dialects that best fit the record starting at s.peek(at). If it
+// is still unclear whether backslashes are escapes, and Options.Reopen is set, narrow searches the
+// whole input for an unambiguous row.
 func (s *scanner) narrow(at int) {
 	defer func(n *notes) { s.notes = n }(s.notes)
 	s.notes = new(notes)
@@ -123,9 +123,9 @@ func (s *scanner) narrow(at int) {
 func (s *scanner) undecided() bool { return s.dialect == literal && len(s.possible) > 1 }
 
 // fit scores how well the current dialect parses the record starting at s.peek(at); higher is
-// better. A record that is malformed or has the wrong number of fields scores 0. Others normally
-// score 2 per line, minus 1 if there are stray quotes. The last line of a multi-line record is not
-// counted if it is blank, a comment or a footer.
+// better. A record that is malformed or has the wrong number of fields scores 0. Other records
+// normally earn 2 points per line, and lose 1 point if they have stray quotes. The last of several
+// lines earns nothing if it is blank, a comment or a footer.
 func (s *scanner) fit(at int) int {
 	r, n := s.parse(at)
 	first, _ := s.peek(at)

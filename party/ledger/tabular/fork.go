@@ -70,9 +70,9 @@ func (f *Fork) Parse(line string) bool {
 		f.accept(record) == nil && f.notes == nil
 }
 
-// Neutral reports whether f parsed the current row, including any calls to Number, without
-// inferring anything new about the file's encoding or number formats. If it returns false, the
-// parent Reader must read the line itself.
+// Neutral reports whether the inferred encoding and number formats are unchanged after parsing the
+// current row and any calls to Number. If they have changed, the parent Reader must read the line
+// itself.
 func (f *Fork) Neutral() bool {
 	return f.text.sawUTF8 == f.parent.text.sawUTF8 && !f.formatChanged
 }

@@ -48,8 +48,8 @@ func CheckFormat(start []byte) error {
 		{0, "age-encryption.org/", "encrypted with age", "decrypt it"},
 		{0, "version https://git-lfs", "a Git LFS pointer", "fetch the file with git lfs pull"},
 	} {
-		// Short alphabetic signatures also occur in text ("PARE" in PARENT_ID, "ustar" in mustard),
-		// so they match only if raw also contains a NUL byte.
+		// Short alphabetic signatures also occur in text ("PARE" in PARENT_ID, "ustar" in mustard).
+		// Except for "BZh", they match only if raw also contains a NUL byte.
 		word := len(f.magic) <= 5 && f.magic != "BZh" && Fold(f.magic) == strings.ToLower(f.magic)
 		if strings.HasPrefix(raw[min(f.at, len(raw)):], f.magic) && (!word || strings.Contains(raw, "\x00")) {
 			return fmt.Errorf("this is %s: %s", f.name, f.remedy)

@@ -131,7 +131,7 @@ func findHeader(sample []Record, o Options) int {
 }
 
 // dataAbove returns the line number of the first row above sample[header] that looks like data, or
-// 0. This happens when a file is sorted together with its header.
+// 0. Data can end up there when a file is sorted together with its header.
 func dataAbove(sample []Record, header int) int {
 	below := sample[header+1:]
 	for _, above := range sample[:header] {

@@ -32,8 +32,8 @@ var (
 // Number is an exact decimal number.
 type Number struct {
 	Negative bool   // always false for zero
-	Whole    string // digits without leading zeros, or "0"
-	Fraction string // digits without trailing zeros, or ""
+	Whole    string // integer part without leading zeros, or "0"
+	Fraction string // fractional digits without trailing zeros, or ""
 	Currency string // accompanying currency symbol or code, such as "€" or "EUR", if any
 	Mark     rune   // decimal mark implied by the input, or 0 if unknown
 }

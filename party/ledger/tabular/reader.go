@@ -46,8 +46,8 @@ type Options struct {
 	// Delimiter separates fields. If 0, it is taken from a "sep=" line or detected among comma,
 	// semicolon, tab, bar, tilde and U+0001.
 	Delimiter rune
-	// Encoding names the character encoding; see [CheckEncoding]. If empty, UTF-8, UTF-16 or (with
-	// a warning) Windows-1252 is detected.
+	// Encoding names the character encoding; see [CheckEncoding]. If it is empty, the Reader
+	// detects UTF-8, UTF-16, UTF-32 or, with a warning, Windows-1252.
 	Encoding string
 	// Decimal is the decimal mark, '.' or ','. If 0, [Reader.Number] infers it.
 	Decimal rune
@@ -65,8 +65,8 @@ type Options struct {
 	// MixedCurrencies allows different currency signs in one column. The caller must then check
 	// each amount with [Number.In].
 	MixedCurrencies bool
-	// Canonical indicates that the file's format requires a decimal point in comma-delimited text.
-	// It suppresses the warning that a number such as 12.345 was assumed to have a decimal point.
+	// Canonical suppresses the warning that a number such as 12.345 was assumed to have a decimal
+	// point. Set it if the file's format requires decimal points in comma-delimited text.
 	Canonical bool
 
 	// Reopen, if set, returns a second reader of the same input, used to decide for the whole file
@@ -134,14 +134,17 @@ type Reader struct {
 	HeaderLine int
 	Delimiter  rune // field delimiter; 0 unless reading delimited text
 
-	// Row is the current row, as wide as Header, trimmed and unescaped (see [Escape]). Next reuses
-	// the slice. Its strings stay valid, but each keeps the whole row in memory.
+	// Row is the current row. It has as many cells as Header, each trimmed and unescaped (see
+	// [Escape]). Next reuses the slice. The strings stay valid, but each keeps the whole row in
+	// memory.
 	Row  []string
 	Line int // line number at which Row begins, starting at 1
 
-	// IsData, if set, reports whether a row that looks like a total is data and must be kept.
+	// IsData, if set, reports whether a complete row that looks like a total is data and must be
+	// kept.
 	IsData func(row []string) bool
-	// AtEnd, if set, is called after the last row, and Next returns its error before io.EOF.
+	// AtEnd, if set, is called after the last row. If it fails, Next returns that error before
+	// io.EOF.
 	AtEnd func() error
 	// MinWidth, if positive, allows short rows with at least this many fields. Missing fields are
 	// empty.
@@ -149,9 +152,9 @@ type Reader struct {
 
 	options Options
 	source  func() (Record, error)
-	text    *scanner // nil unless reading delimited text
+	text    *scanner // scanner for delimited text; nil for other input
 	kinds   []Kind
-	ahead   []Record // read from source but not yet returned
+	ahead   []Record // records read from source but not yet returned
 	ended   bool     // source has no more records
 
 	unused           []bool
@@ -225,8 +228,8 @@ func (r *Reader) Use(fields ...int) {
 func (r *Reader) Uses(field int) bool { return field < len(r.unused) && !r.unused[field] }
 
 // Keys declares which fields hold account ids; the default is the first field. Negative indexes are
-// ignored. A complete row is never skipped as a totals row if one of these fields holds text other
-// than a caption such as "Total".
+// ignored. A complete row with an account id is never skipped as a totals row. A caption such as
+// "Total" does not count as an id.
 func (r *Reader) Keys(fields ...int) {
 	r.keys = slices.DeleteFunc(slices.Clone(fields), func(field int) bool { return field < 0 })
 }
@@ -241,9 +244,9 @@ func (r *Reader) Kind(field int) Kind {
 
 var errNoData = errors.New("over a million consecutive rows have no data: remove them")
 
-// Next advances to the next data row, and returns io.EOF after the last. Other errors have the form
-// "NAME:LINE: cause: remedy". The caller may continue after any error; if it was fatal, Next then
-// returns io.EOF.
+// Next advances to the next data row, and returns io.EOF after the last. Errors in the input are
+// prefixed with "NAME:LINE: ", while an error from AtEnd is returned unchanged. The caller may
+// continue after any error; if it was fatal, no more rows follow.
 func (r *Reader) Next() error {
 	for range maxSkipped {
 		record, ok := r.take()
@@ -362,8 +365,9 @@ func (r *Reader) accept(record Record) error {
 var errOpenQuote = errors.New(
 	"unterminated quoted field: add a closing quote just before the delimiter or the end of the line")
 
-// checkWidth validates the field count of record. Trailing delimiters must be consistent across
-// data rows, because a single wider row suggests that an unquoted delimiter has shifted its values.
+// checkWidth validates the field count of record. Unless MinWidth is set, all data rows must have
+// the same count, including trailing empty fields. One wider row suggests that an unquoted
+// delimiter has shifted the row's values.
 func (r *Reader) checkWidth(record Record) error {
 	const remedy = "quote any field that contains the delimiter"
 	n, header := len(record.Cells), len(r.Header)

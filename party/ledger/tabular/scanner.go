@@ -25,7 +25,7 @@ type scanner struct {
 	width     int // number of header fields; 0 until the header is read
 	cells     []string
 	sawUTF8   bool // some non-ASCII text was valid UTF-8
-	wasted    int  // bytes scanned in failed searches for a record's end; decays with each row read
+	wasted    int  // bytes scanned in failed searches for a record's end; reduced after each row
 	breaks    int  // number of line breaks seen inside records
 	lastRow   int  // row number that a spreadsheet would show for the latest record
 	notes     *notes
@@ -60,7 +60,9 @@ func (s *scanner) detect(o Options) rune {
 		sample := s.sample()
 		width, records := commonWidth(sample)
 		score := width * records
-		if c == '~' && records <= mostRecords { // tildes also occur inside payment descriptions
+		// Tildes also occur in payment descriptions, so '~' must fit more records than the other
+		// delimiters do.
+		if c == '~' && records <= mostRecords {
 			score = 0
 		}
 		mostRecords = max(mostRecords, records)
@@ -126,8 +128,7 @@ func (s *scanner) next() (Record, error) {
 			s.lastRow = s.consumed - s.breaks
 			return record, nil
 		}
-		// Empty rows that needed a full parse take longer to skip, so they count more towards
-		// maxBlank.
+		// This empty row needed a full parse, which is slow, so charge extra against maxBlank.
 		size += 4*n + 2*len(line)
 	}
 	return Record{Line: s.consumed}, errBlank
@@ -191,9 +192,9 @@ func (s *scanner) clean(r *Record, ascii bool) {
 	}
 }
 
-// repair reparses r, whose first line s.peek(at) has stray quotes or ends in an escaped line break.
-// It first tries to read a multi-line record, and then a single line with undoubled quotes inside
-// quoted fields. It returns the number of lines in the record.
+// repair reparses r when its first line, s.peek(at), has stray quotes or ends in an escaped line
+// break. It first tries to read a multi-line record. Failing that, it rereads the line, allowing
+// undoubled quotes inside quoted fields. It returns the number of lines in the record.
 func (s *scanner) repair(r *Record, at int) int {
 	if lines := s.continuedLines(at); len(lines) > 1 {
 		text := strings.Join(lines, "\n")
@@ -204,7 +205,9 @@ func (s *scanner) repair(r *Record, at int) int {
 		if !broken && len(cells) >= s.width {
 			width := cmp.Or(s.width, len(cells))
 			switch wide, alike := spansRows(lines, s.delimiter, width); {
-			case r.stray == nil && len(cells) > width: // an escaped line break joined rows; checkWidth reports it
+			// An escaped line break has joined separate rows. checkWidth will report the extra
+			// fields.
+			case r.stray == nil && len(cells) > width:
 			case alike:
 				r.err = fmt.Errorf("a quote opens here and closes on line %d, enclosing lines that look like rows: "+
 					"remove the stray quotes or, if it is one value, its line breaks", r.Line+len(lines)-1)
@@ -246,8 +249,8 @@ func (s *scanner) continuedLines(at int) (lines []string) {
 	return nil
 }
 
-// endsOpen reports whether line ends inside a quoted field; open indicates whether it begins in
-// one. ok is false if a field continues after its closing quote.
+// endsOpen reports whether line ends inside a quoted field. The open parameter says whether line
+// begins inside one. The ok result is false if a field continues after its closing quote.
 func endsOpen(line, delimiter string, open bool) (stillOpen, ok bool) {
 	for more := true; more; open = false {
 		if !open {
@@ -354,9 +357,9 @@ func skipSpace(text, delimiter string) string {
 	return text
 }
 
-// spansRows checks whether a multi-line record is really separate rows between two stray quotes.
-// The result wide is true if at least two lines have width or more fields. The result alike is true
-// if two such lines also have digits in mostly the same fields, which is unlikely in prose.
+// spansRows checks whether two stray quotes have joined separate rows into one record. It sets wide
+// if at least two lines have width or more fields. It sets alike if two such lines also have digits
+// in mostly the same fields, which is unlikely in prose.
 func spansRows(lines []string, delimiter string, width int) (wide, alike bool) {
 	var first []string
 	for _, line := range lines {

@@ -122,9 +122,9 @@ func (r *Reader) skipReason(cells []string) string {
 	return ""
 }
 
-// isTotal reports whether cells is a totals row: one with no account id and a caption such as
-// "Total". In a table with several id columns, a complete row that holds only amounts needs no
-// caption.
+// isTotal reports whether cells is a totals row. Such a row has a caption like "Total" and no
+// account id. The caption is optional if the table has several id columns and the row is complete
+// and holds only amounts.
 func (r *Reader) isTotal(cells []string, short bool) bool {
 	inKey := false
 	for _, key := range r.keys {

@@ -32,10 +32,10 @@ type Label uint8
 
 // Results of [ClassifyLabel].
 const (
-	Unknown   Label = iota // unrecognized, perhaps a type of laundering; tell the user before acting on it
+	Unknown   Label = iota // unrecognized text, which may name a type of laundering; warn before using it
 	Negative               // empty, 0, no, FALSCH, cleared, false positive, a placeholder, ...
 	Positive               // 1, yes, WAHR, launderer, mule, a laundering role from riskprop gen, ...
-	Undecided              // pending, under review, ...: not known to be a launderer
+	Undecided              // no decision yet, such as "pending" or "under review"
 )
 
 // Word lists for classifying labels. Entries are normalized as by Fold, and hyphens join the words
@@ -59,7 +59,8 @@ var (
 		verdachtig geldwasche geldwascher treffer befund auffallig bestatigt witwassen witwasser fraude blanchiment
 		soupcon sospechoso sospetto suspeito blanqueo riciclaggio`)
 	// clearing lists phrases that make a label Negative wherever they occur in it, unless the label
-	// also contains a negation or a phrase from the waiting list.
+	// also contains a negation or a phrase from the waiting list. Negations do not affect "sans
+	// suite".
 	clearing = phrases(`cleared falsepositive legit legitimate licit innocent benign dismissed exonerated unfounded
 		unsuspicious whitelisted negative negativ negatief negatif negativo nfa fehlalarm unauffallig unverdachtig
 		entlastet unbedenklich onverdacht vrijgegeven legitim legitiem legitime legitimo descartado sans-suite`)
@@ -67,8 +68,9 @@ var (
 	verdicts = phrases(`cleared falsepositive false-positive fp dismissed exonerated unfounded nfa no-further-action
 		no-action no-finding no-findings no-issue false-alarm false-alert not-suspicious fehlalarm entlastet
 		falsch-positiv vrijgegeven vals-positief faux-positif sans-suite descartado falso-positivo`)
-	// filings lists labels meaning that a report was filed, and dismissals those meaning that none
-	// was needed. An entry must match the whole label, ignoring the words in closings.
+	// filings lists labels that mean a report was filed, and dismissals lists labels that mean no
+	// report was needed. An entry must match the whole label, ignoring the words in the closings
+	// list.
 	filings = phrases(`reported sar str sar-filed str-filed sar-submitted str-submitted filed-sar filed-str
 		reported-to-fiu gemeldet verdachtsmeldung verdachtsmeldung-abgegeben gemeld gemeld-aan-fiu
 		declaration-de-soupcon`)
@@ -141,8 +143,8 @@ func closesAs(label string, outcomes []string) bool {
 	return slices.ContainsFunc(outcomes, func(phrase string) bool { return Fold(phrase) == folded })
 }
 
-// negates reports whether rest, the words after a negation, name a suspicion being denied. This
-// holds for "not a mule", but not "non-resident mule" or "false invoicing".
+// negates reports whether the words after a negation, given in rest, name a suspicion. It is true
+// for the label "not a mule", and false for "non-resident mule" and "false invoicing".
 func negates(rest []string) bool {
 	for _, word := range rest {
 		if !slices.Contains([]string{"a", "an", "de", "es", "money", "further"}, word) {

@@ -12,7 +12,8 @@ import (
 	"unicode"
 )
 
-// Writer is a [csv.Writer] that applies [Escape] to every cell, so callers pass unescaped text.
+// Writer writes CSV. It applies [Escape] to cells outside the number columns given to [NewWriter],
+// so callers pass unescaped text.
 type Writer struct {
 	out     *bufio.Writer
 	csv     *csv.Writer // writes to out, sharing its buffer

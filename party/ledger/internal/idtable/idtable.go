@@ -14,7 +14,7 @@ type Table struct {
 	slots   []uint64 // top 24 bits: id hash; low 40 bits: record offset plus 1; 0 if empty
 	records []byte   // concatenated records: 4-byte number, 2-byte id length, id
 	used    int
-	seed    maphash.Seed // random, to prevent hash flooding
+	seed    maphash.Seed // random hash seed, to prevent hash flooding
 }
 
 const (
