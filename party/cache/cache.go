@@ -32,8 +32,8 @@ type Reader struct {
 func Dir(data string) string { return store.CacheDir(data) }
 
 // Ledger is like [ledger.Files.Read], but uses the cache if rules.Compact and rules.Reconcile are
-// set (Reconcile is unset in protocol 4). It stores a ledger only if rules.Itemize is also set, but
-// a stored ledger serves calls with or without Itemize.
+// set. Protocol 4 does not set Reconcile. Writing to the cache also requires rules.Itemize, but
+// reading from it does not.
 func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
 	e := r.ledgerEntry(f, readArgs{rules, bank, banks})
 	l := &ledger.Ledger{Rules: rules}
@@ -67,8 +67,8 @@ func (r Reader) Features(ctx context.Context, f ledger.Files, bank string) (*lea
 	return learn.Read(ctx, r.withProgress(f), bank)
 }
 
-// Keep caches features under the files f. Scores are not cached, so the features may have been
-// computed before the accounts were rescored. On success, Keep returns a [learn.Features.Unloaded]
+// Keep caches features, using the contents of f as the key. Scores are not cached, so features may
+// predate a change to the scores in f. On success, Keep returns a [learn.Features.Unloaded]
 // placeholder that can be reloaded until ctx is done. Otherwise it returns features unchanged, so
 // that training need not parse the files repeatedly.
 func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Features) *learn.Features {

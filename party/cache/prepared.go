@@ -17,7 +17,7 @@ type Prepared struct {
 
 	reader Reader
 	args   readArgs
-	parked *entry // ledger with the old scores, kept on disk to save memory during training
+	parked *entry // ledger before rescoring, kept on disk to save memory during training
 }
 
 // Prepared reads a month of data written by "riskprop prepare". It returns the same errors as
@@ -51,9 +51,8 @@ func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
 	return l.TakePayments()
 }
 
-// Rescored caches the features and ledger once the accounts have been rescored. f must be the files
-// passed to [Reader.Prepared], with no changes other than those made by
-// [ledger.Ledger.RescoreSent].
+// Rescored caches the features and ledger after the accounts have received new scores. f must be
+// the files passed to [Reader.Prepared], changed only by [ledger.Ledger.RescoreSent].
 func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	p.reader.Keep(ctx, f, p.Features)
 	p.Features = nil
@@ -65,7 +64,7 @@ func (p *Prepared) Rescored(ctx context.Context, f ledger.Files) {
 	rescored, err := ledger.ReadAccounts(f.Accounts, l.Bank)
 	sameID := func(a, b ledger.Account) bool { return a.ID == b.ID }
 	if err == nil && rescored.Warnings == nil && slices.EqualFunc(l.Accounts, rescored.Accounts, sameID) {
-		l = new(*l) // copy the ledger so that the cached digest of the old scores is not reused
+		l = new(*l) // a copy recomputes its digest, which depends on the scores
 		l.Accounts = rescored.Accounts
 		p.reader.ledgerEntry(f, p.args).store(describe)
 	}

@@ -3,8 +3,9 @@
 // An alert is an account selected for investigation. Two alerts belong to the same case if one pays
 // the other or they share a significant counterparty, meaning one that makes up at least 5% of each
 // alert's turnover. A counterparty that looks like an employer or a shop does not link alerts; see
-// [Party.Common]. If such a counterparty is itself an alert, a flow links it to another alert only
-// if the amount is significant for the counterparty and unlike its other customers' amounts.
+// [Party.Common]. An alert may itself look like such a business. Its payments then link it to
+// another alert only if they are significant for the business and it does not treat ordinary
+// accounts similarly; see [Party.Alike].
 //
 // A program needs only the types that appear in the results of package analysis, such as [Case] and
 // [Flow]. The rest is exported for riskprop's own commands. Programs should start at
@@ -27,10 +28,10 @@ const (
 	minCrowd     = 10
 	minPeers     = 2
 	minPeerShare = 0.25
-	// A case's Payers and Payees each list the significant counterparties. More are added, up to a
-	// length of maxListed, while the unlisted amount exceeds maxUnlistedShare of the case's
-	// turnover. None are added if the money is spread so thinly that the largest maxListed
-	// counterparties cover less than half of the unlisted amount.
+	// A case's Payers and Payees always list the significant counterparties. Others are added until
+	// the list has maxListed entries or the unlisted amount is at most maxUnlistedShare of the
+	// case's turnover. None are added if the money is spread too thinly, that is, if listing the
+	// maxListed largest counterparties would not halve the unlisted amount.
 	maxUnlistedShare = 0.2
 	maxListed        = 100
 )
@@ -59,9 +60,12 @@ func (c *Case) Withdrawn() (sum float64) {
 	return sum
 }
 
-// When returns the time span of the case's main payments. These are the payments between alerts,
-// payments with Payers and Payees not marked [Party.Routine], and OwnFunds if they make up at least
-// 5% of the turnover. If there are none, it returns the span of all payments.
+// When returns the time span of the case's main payments, or of all its payments if there are no
+// main ones. The main payments are:
+//
+//   - payments between alerts;
+//   - payments with Payers and Payees, unless [Party.Routine] is set;
+//   - OwnFunds, if they make up at least 5% of the turnover.
 func (c *Case) When() Span {
 	span := c.Within.When
 	if c.OwnFunds.Amount >= significant*max(c.In.Amount, c.Out.Amount) {
@@ -87,8 +91,9 @@ type Party struct {
 	// It is also true if Others is at least ten and exceeds the number of the bank's alerts that
 	// the party pays (for a payer) or is paid by (for a payee).
 	Common bool
-	// Routine reports whether the party's amounts are unremarkable: Alike is set, and either Others
-	// is at least ten or the party accounts for less than half of the case's turnover.
+	// Routine reports whether the party's amounts are unremarkable. Alike must be true. In
+	// addition, either Others must be at least ten, or Flow must be less than half of the case's
+	// turnover.
 	Routine bool
 	// Alike reports whether the party treats ordinary accounts much as it treats alerts. For a
 	// payer, enough of the accounts counted in Others must each receive at least a quarter of the
@@ -104,8 +109,8 @@ type Party struct {
 // first alert. Apart from sorting, it takes time linear in the number of payments.
 //
 // Suspects are accounts that would be alerts if the number of alerts were not limited. They belong
-// to no case and do not count towards [Party.Common], so someone who pays more money mules than the
-// limit is not mistaken for an employer.
+// to no case and do not count towards [Party.Common]. Otherwise, someone who pays many money mules
+// could be mistaken for an employer.
 func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
 	n := newNetwork(p, alerts, suspects)
 	roots := n.group()

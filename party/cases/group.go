@@ -30,7 +30,7 @@ func (r role) sides(from, to uint32) (counterparty, account uint32) {
 type network struct {
 	endpoints []ledger.Endpoint
 	nobody    uint32
-	places    []int32   // for each account, its alert index plus 1, -1 for a suspect, or 0 otherwise
+	places    []int32   // by account: i+1 for alert i, -1 for a suspect, 0 otherwise
 	turnover  []float64 // turnover of each alert
 	flows     []Flow    // flows to or from the alerts
 
@@ -41,10 +41,11 @@ type network struct {
 type contactStats struct {
 	others, suspects int // numbers of ordinary accounts and of suspects (see Find), paying or paid
 
-	// These arrays are indexed by the counterparty's role.
+	// These totals are indexed by the counterparty's role. alerts counts the alerts that it trades
+	// with.
 	alerts [roles]int
 	amount [roles]float64 // total amount traded with alerts
-	peers  [roles]int     // number of ordinary accounts trading at least minPeerShare of the mean per alert
+	peers  [roles]int     // number of ordinary accounts that each trade at least minPeerShare*amount/alerts
 
 	joins bool // whether the counterparty links several alerts; set by group
 }
@@ -89,8 +90,8 @@ func (n *network) countOthers(rows []ledger.Payment) {
 	parallel.Each(len(centres), 8, func(i int) { n.countAround(centres[i], rows, groups.Of(uint32(i))) })
 }
 
-// countAround counts the bank's non-alert accounts that trade with one counterparty, whose account
-// number is centre. indices lists the positions of that counterparty's payments in rows.
+// countAround counts the bank's non-alert accounts that trade with the account numbered centre.
+// That account's payments are at the given indices in rows.
 func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []uint32) {
 	sums := make(map[uint32][roles]float64) // amounts that each account trades with centre
 	for _, i := range indices {
@@ -141,9 +142,8 @@ func (n *network) isSignificant(f Flow, alert uint32) bool {
 	return f.Amount >= significant*n.turnover[n.alert(alert)]
 }
 
-// isDistinctive reports whether f, a flow between two alerts, stands out from the ordinary business
-// of the alert with role r. That alert may be an employer or shop, yet still be a front for the
-// other.
+// isDistinctive reports whether f, a flow between two alerts, is unusual for the alert with role r.
+// Even an employer or shop may launder money for another alert.
 func (n *network) isDistinctive(f Flow, r role) bool {
 	alert, _ := r.sides(f.from, f.to)
 	c := n.contacts[alert]

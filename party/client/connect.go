@@ -19,7 +19,8 @@ import (
 // Dial connects a party of any role to the log named in p, and also returns a function that closes
 // the connection. Connection events are written to logger.
 func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zerolog.Logger) (*jet.Log, func(), error) {
-	// Use a read-only handle, so that reads do not wait for the party's own heads.
+	// Use a read-only handle. A writable one would wait until it has read back the party's last
+	// published head.
 	return dial(ctx, p, id, jet.Config{Auditor: true}, logger)
 }
 
@@ -210,8 +211,8 @@ func (c *Client) connectOnce(ctx context.Context, cfg jet.Config) (*jet.Log, fun
 	return log, func() {}, err
 }
 
-// cancelCause returns context.Cause(ctx) joined with the most recent error, last. That error is
-// omitted if it already wraps ctx.Err().
+// cancelCause joins context.Cause(ctx) with the last connection error. It omits that error if it
+// already wraps ctx.Err().
 func cancelCause(ctx context.Context, last error) error {
 	if errors.Is(last, ctx.Err()) {
 		return context.Cause(ctx)
@@ -219,8 +220,8 @@ func cancelCause(ctx context.Context, last error) error {
 	return errors.Join(context.Cause(ctx), last)
 }
 
-// KeyTimeout is how long to wait for unavailable servers when reading a key share, replaying a
-// bank's side in an audit, or doing a dry run. dialPause is the interval between connection
+// KeyTimeout is how long to wait for unavailable servers. It applies to key share reads, dry runs
+// and audits that replay a session as a bank. dialPause is the interval between connection
 // attempts.
 const (
 	KeyTimeout = 30 * time.Second

@@ -16,9 +16,9 @@ import (
 //
 // The first roster to be signed by all its members is chosen, so later heads cannot change the
 // result. If there is none yet, each head from one of the month's invited members is a vote for its
-// roster. A roster that all its members proposed in start events gets extra votes equal to the
-// threshold, so malicious parties alone cannot outvote it. Ties go to the earliest such roster,
-// then to the invitation's roster for the month, then to the newest.
+// roster. A roster is called agreed if all its members proposed it in start events. It gets extra
+// votes equal to the threshold, so malicious parties alone cannot outvote it. Ties go to the first
+// agreed roster, then to the invitation's roster for the month, then to the newest roster.
 //
 // If no permitted roster was signed or proposed by all its members, ConsortiumOf may return a
 // subset that the terms forbid, so that an audit can reject the session.
@@ -61,8 +61,8 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 	return leading, nil
 }
 
-// elect returns the first candidate whose members have all signed one of heads, and true. If there
-// is none, it returns the candidate ranked highest by [candidate.support], and false.
+// elect returns the first candidate for which every member has signed a head, and reports whether
+// there is one. If not, it returns the candidate with the highest [candidate.support].
 func elect(candidates []candidate, heads []bus.Record, invited *config.Consortium) (*config.Consortium, bool) {
 	candidates = slices.Clone(candidates)
 	for _, r := range heads {
@@ -98,8 +98,8 @@ func (c *candidate) add(r bus.Record) {
 	}
 }
 
-// support returns the votes for c: c.baseSupport plus one for each signer that is a member of the
-// invited consortium. If invited is nil, all signers are counted.
+// support returns the votes for c: c.baseSupport plus one per signer. If invited is not nil, only
+// its members are counted.
 func (c *candidate) support(invited *config.Consortium) (n int) {
 	for _, name := range c.signers {
 		if invited == nil || slices.Contains(invited.Roster().Names(), name) {

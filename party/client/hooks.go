@@ -50,8 +50,8 @@ func (h Hooks) Notify(kind EventKind, format string, args ...any) {
 	}
 }
 
-// ReadIdentity reads the identity file named in p. The caller must wipe the result. Because every
-// login starts here, it also warns about NATS environment settings that the party ignores.
+// ReadIdentity reads the identity file named in p. The caller must wipe the result. Since a login
+// usually follows, ReadIdentity also warns about NATS environment settings that the party ignores.
 func (h Hooks) ReadIdentity(ctx context.Context, p *config.Party) (*config.Identity, error) {
 	for _, warning := range p.IgnoredSettings() {
 		h.Notify(Warning, "%s", warning)

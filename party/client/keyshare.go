@@ -128,8 +128,8 @@ func (c *Client) CheckKeySession(ctx context.Context, log bus.Log, session strin
 }
 
 // manifestOfKey returns the key generation manifest that this member signed in session, or
-// bus.ErrNone if there is none. The error instead wraps errOtherRoster if the session has a
-// different roster, according to this member's manifest or, failing that, another member's.
+// bus.ErrNone if there is none. If the session has a different roster, the error wraps
+// errOtherRoster instead. That check uses another member's manifest if this member has signed none.
 func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string) (schema.KeygenManifest, error) {
 	own, err := c.manifestOf(ctx, log, c.Config.Name, session)
 	manifest := own

@@ -97,7 +97,8 @@ func (v *view) update(ctx context.Context) error {
 }
 
 // lags reports whether v may be missing heads from the named member, and emits a warning with the
-// reason. If wait is set, it gives a signed head time to arrive.
+// reason. If wait is set, it first waits briefly for the member's last head, provided that its
+// signature is valid.
 func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (bool, error) {
 	subject, data, err := v.log.LastHead(ctx, name, v.session)
 	switch {

@@ -13,9 +13,9 @@ import (
 	"riskprop/schema"
 )
 
-// OpenLogs probes logs over the connection of an existing handle, connected, and returns handles
-// for those that respond, keyed by name. Probing a missing log can take seconds, and on a cluster
-// may fail if no other log responds; see [jet.Log.Answers].
+// OpenLogs probes logs and returns handles for those that respond, keyed by name. It reuses the
+// given handle's connection. Probing a missing log can take seconds, and on a cluster may fail if
+// no other log responds; see [jet.Log.Answers].
 func OpenLogs(ctx context.Context, connected *jet.Log, logs []config.Log) (map[string]*jet.Log, error) {
 	answers, errs := make([]bool, len(logs)), make([]error, len(logs))
 	var running sync.WaitGroup
@@ -74,9 +74,9 @@ func FindLog(ctx context.Context, p *config.Party, known *config.Consortium, exp
 	return name, answered, nil
 }
 
-// searchOrder splits logs into two batches: p.Log, and the rest, newest first. This lets the caller
-// skip the rest if p.Log suffices, since probing a missing log can take seconds. If p.Log is
-// retired (its heads are saved locally), other retired logs are omitted.
+// searchOrder splits logs into two batches. The first holds p.Log, and the second holds the rest,
+// newest first. Probing a missing log can take seconds, so the caller skips the second batch if it
+// can. If p.Log is retired (its heads are saved locally), other retired logs are omitted.
 func searchOrder(p *config.Party, logs []config.Log) [][]config.Log {
 	isRetired := func(name string) bool {
 		saved, _ := p.HasHeads(name) // on error, treat the log as still in use

@@ -16,8 +16,8 @@ func NoteSession() string {
 	return "note-" + hex.EncodeToString(random)
 }
 
-// Note returns a signed record containing text. So that every release can read it, it is encoded as
-// a first-round abort of a dummy key generation. See [schema.Note.Text].
+// Note returns a signed record containing text. For compatibility with older releases, the record
+// is encoded as a first-round abort of a dummy key generation. See [schema.Note.Text].
 func Note(id *config.Identity, roster *schema.Roster, session, text string) (schema.Slot, []byte, error) {
 	return signNote(id, roster, session, schema.Head{Abort: &schema.Abort{Reason: schema.Printable(text)}})
 }

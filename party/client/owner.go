@@ -47,10 +47,10 @@ func keyID(key []byte) string {
 	return hex.EncodeToString(digest[:8])
 }
 
-// ownerOf returns the expected owner of p's log. It returns nil unless the parties share a NATS
-// account, because members cannot otherwise inspect streams. It also returns nil if the consortium
-// file is unreadable. In that case, commands that write have already failed, and read-only commands
-// may be using a different file.
+// ownerOf returns the expected owner of p's log. It returns nil if the parties have separate NATS
+// accounts, because members then cannot inspect streams. It also returns nil if the consortium file
+// is unreadable. That is not an error here: a command that writes would already have failed, and a
+// read-only command may be using a different file.
 func ownerOf(p *config.Party) *jet.Owner {
 	if !p.SharedAccount {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// TermsOf returns the distinct terms, across all editions of the invitation, under which session id
-// is a valid attempt. The newest come first.
+// TermsOf returns the distinct terms that allow an attempt with the given session id. It searches
+// all editions of the invitation, newest first.
 func TermsOf(c *config.Consortium, id string) []config.Terms {
 	month := c.Invitation.MonthOf(id)
 	if c.Invited(month) == nil {
@@ -68,10 +68,9 @@ func agreedRosters(history []config.Terms, starts []bus.Record, id string) (foun
 	return found
 }
 
-// signedSubsets finds the rosters that omit some of the month's members and that all the remaining
-// members have signed in first-round heads. It splits them by whether the terms allow that many
-// absences. A forbidden roster is dropped if it is small enough to consist entirely of malicious
-// parties.
+// signedSubsets finds the rosters that omit some of the month's members and are signed by all the
+// rest in first-round heads. A roster is forbidden if it omits more members than the terms allow.
+// Forbidden rosters are dropped if they are small enough to consist entirely of malicious parties.
 func signedSubsets(history []config.Terms, heads []bus.Record, id string) (allowed, forbidden []candidate) {
 	for _, t := range history {
 		roster := t.Consortium.Roster()

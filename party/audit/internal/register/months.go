@@ -13,8 +13,8 @@ import (
 	"riskprop/party/month"
 )
 
-// firstRow is the earliest month that can get a row merely to fill a gap. It limits the number of
-// empty rows.
+// firstRow is the earliest month for which an empty row is added to fill a gap. It limits the
+// number of such rows.
 const firstRow = "2000-01"
 
 // Values of Row.State. The field may also be heads.StatusFailed, heads.StatusUnverified or
@@ -94,9 +94,9 @@ func (b *builder) setPeriod() {
 }
 
 // rowMonths returns the months of the register's period that may get a row, possibly with
-// duplicates. They run from the invitation's first month through the previous calendar month. Any
-// other month is added if several banks began it or reported ready for it, or if one of its
-// sessions was lost. If the invitation names no first month, such activity determines the start.
+// duplicates. A month qualifies if several banks began it or reported ready for it, or if one of
+// its sessions was lost. So does the invitation's first month, if it names one and that month is
+// over. Gaps are then filled, up to and including the previous calendar month.
 func (b *builder) rowMonths(entries []*Entry) []string {
 	last := b.lastMonth()
 	var months []string
@@ -231,7 +231,7 @@ func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 	case r.Basis == BasisHeads && r.State == StateUnknown:
 		const text = "%s has no result in the saved heads of %s, which may have been saved while it was open: " +
 			"pass the operator's copy with --evidence"
-		// A former member can no longer read the log, so it gets only a note.
+		// For a former member, which can no longer read the log, add a note instead of a deviation.
 		if slices.Contains(b.Readable, r.Log) || (b.Party == nil && overdue) {
 			r.Deviations.addf(text, subject, r.Log)
 		} else {

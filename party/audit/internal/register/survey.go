@@ -21,7 +21,7 @@ import (
 // Source is a live log, the saved heads of a log, or an exported file.
 type Source struct {
 	Name     string // display name used in messages
-	LogName  string // empty for an export that does not name its log
+	LogName  string // name of the log; empty if an export does not state it
 	Log      bus.Log
 	IsExport bool
 	Sessions []party.Session   // exported sessions; set only for exports
@@ -46,8 +46,8 @@ type Survey struct {
 	histories          map[string][]config.Terms // cached results of History, by month
 }
 
-// statement is a bank's report of its progress in a month, whose signature has been verified. It
-// comes from a month event or a [schema.NoteReady] note; for a note, Edition is zero.
+// statement is a bank's signed report of its progress in a month. The signature has been verified.
+// A statement comes from a month event or a [schema.NoteReady] note; for a note, Edition is zero.
 type statement struct {
 	schema.MonthEvent
 	from   string
@@ -177,11 +177,12 @@ func (v *Survey) confirmsRun(month, id string) bool {
 	return credible
 }
 
-// statedRuns returns one statement for each session in which more than the threshold number of
-// members say they sent scores.
+// statedRuns returns one statement for each session in which enough members say they sent scores.
+// Their number must exceed the threshold.
 func (v *Survey) statedRuns() (runs []statement) {
 	for _, id := range slices.Sorted(maps.Keys(v.bySession)) {
-		byMonth := make(map[string][]statement) // grouped because a malicious party can claim any month
+		// Count each month separately, because a malicious party can claim any month.
+		byMonth := make(map[string][]statement)
 		for _, s := range v.bySession[id] {
 			if s.hasSentScores() {
 				byMonth[s.Month] = append(byMonth[s.Month], s)

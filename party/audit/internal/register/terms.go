@@ -119,7 +119,7 @@ func (e *Entry) retiredKeys(t config.Terms) (names []string) {
 // unlimited). It also returns a deviation if there were too many runs.
 func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, deviations texts) {
 	limit = t.MaxRuns
-	var own []int // for each run, the run limit in the terms that it followed
+	var own []int // run limit that applied to each run
 	for _, e := range entries {
 		if e.Run {
 			runs = append(runs, e.Session)
