@@ -18,8 +18,8 @@ import (
 // itself the seed with which it shuffled its accounts.
 type mask struct{ *open }
 
-// helpedOwner returns the bank for which member encrypts masks as the j-th helper: the bank j
-// places before member in the roster, wrapping around.
+// helpedOwner returns the bank whose j-th helper is member. That bank is j places before member in
+// the roster, wrapping around.
 func (s *setup) helpedOwner(member, j int) int { return (member + s.n - j) % s.n }
 
 // maskOf derives this party's mask for owner's i-th packed ciphertext. The derivation includes the

@@ -25,9 +25,9 @@ func (s *setup) weight(amount fixed.Amount) fixed.Amount {
 func (s *setup) coefficients(step int, hasIncome bool) (keep, take uint64) {
 	m, one := &s.Manifest, uint64(1)<<s.Manifest.WeightBits
 	switch {
-	case m.Neighbourhood && step == 0: // q + Uq: the initial score plus the neighbours' mean
+	case m.Neighbourhood && step == 0: // the initial score plus the neighbours' mean (q + Uq in PROTOCOL.md)
 		return one, one - 1
-	case m.Neighbourhood: // U(q + Uq): the neighbours' mean of the step 0 results
+	case m.Neighbourhood: // the neighbours' mean of the step 0 results
 		return 0, one - 1
 	case m.OwnFunds && !hasIncome:
 		return one, 0

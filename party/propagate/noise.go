@@ -19,8 +19,8 @@ const noiseTerms = 12
 // addNoise adds noise to the outgoing ciphertexts v, where element i belongs to account(i).
 //
 // Each account's noise is the sum of two samples. One is fixed for the session, so it does not
-// average out over the steps. The other is fresh in each step, so a bank that uses a chain of its
-// own accounts to observe each step's value separately cannot cancel the noise.
+// average out over the steps. The other is fresh in each step. Without it, a bank could cancel the
+// noise by observing each step's value through a chain of its own accounts.
 func (a *agreed) addNoise(s *party.Secrets, step int, v *modular.Vector, account func(i int) int) *modular.Vector {
 	if a.Manifest.Noise == 0 {
 		return v

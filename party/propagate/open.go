@@ -21,10 +21,11 @@ import (
 var ErrNoShare = errors.New("the bank was excluded before it had decrypted its own scores, " +
 	"so its key share is required")
 
-// open is the round in which every party partially decrypts its assigned blocks of the others'
-// packed scores, and broadcasts the results with a single proof; see PROTOCOL.md, section 3.4. It
-// sends the partial decryptions of its own scores to itself. If members are excluded for absence or
-// an invalid proof, the others repeat the round in their place until every block is decrypted.
+// open is the round that decrypts the packed scores; see PROTOCOL.md, section 3.4. Each party
+// partially decrypts its assigned blocks of the others' scores, and broadcasts the results with a
+// single proof. It sends the partial decryptions of its own scores to itself. If a member is
+// excluded for absence or an invalid proof, the others take over its blocks and repeat the round
+// until every block is decrypted.
 type open struct {
 	*decryption
 	ciphertexts *modular.Vector // this party's packed scores; nil for an auditor
@@ -43,7 +44,9 @@ func (r *open) Plan() party.Plan {
 		Own:     "its own decryption shares",
 	}
 	plan := party.Plan{Name: "open", About: about, Phase: Opening, Rest: r.roundsAfter("open"), Majority: true}
-	if opensOnlyAlerts(r.Manifest) { // opens only masked values, not results, so all members are required
+	// With alert_share, this round yields masked values rather than results, so it requires all
+	// members.
+	if opensOnlyAlerts(r.Manifest) {
 		plan.Phase, plan.Majority = Comparison, false
 	}
 	if r.attempt > 0 {

@@ -20,9 +20,9 @@ const (
 	Removed          // an edge used in the session is missing
 )
 
-// CompareEdges reports how l's interbank edges have changed since a session. The arguments now and
-// then are versions of the party's message to itself in the agree round: the first is recomputed
-// from l, and the second is the original.
+// CompareEdges reports how l's interbank edges have changed since a session. It compares two
+// versions of the party's message to itself in the agree round: "now" is recomputed from l, and
+// "then" is the original.
 //
 // It also returns the first added or altered edge, whose amount is zero if it is a margin entry. A
 // removed edge cannot be identified, because the log holds only tags.
@@ -34,7 +34,7 @@ func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
 	}
 	at := 0
 	for _, edge := range l.Shared(ledger.MaxPeriod + 1) {
-		if at == len(now) { // only margin entries for periods after the session remain
+		if at == len(now) { // the remaining entries are margin entries for periods after the session
 			break
 		}
 		tags := now[at : at+tagWidth]

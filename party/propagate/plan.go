@@ -16,7 +16,7 @@ const (
 	Encryption = "encryption"
 	Scores     = "scores"
 	Packing    = "packing"
-	Comparison = "comparison" // the mask, open, deal and add rounds, with alert_share only
+	Comparison = "comparison" // the mask, open, deal and add rounds of a session with alert_share
 	Opening    = "opening"
 )
 
@@ -77,7 +77,7 @@ func fixedMessage(from, to, width, count int) party.Message {
 }
 
 // lastRounds returns the names of the rounds after the last scores round, assuming no member is
-// missing. "flags.1" represents a variable number of flags rounds.
+// missing. The number of flags rounds varies, so only the first is listed.
 func (s *setup) lastRounds() []string {
 	if !opensOnlyAlerts(s.Manifest) {
 		return []string{"final", "open"}

@@ -15,9 +15,9 @@ type AlertCount struct {
 	Accounts int    `json:"accounts"` // number of accounts that the bank announced
 	Budget   int    `json:"budget"`   // maximum number of alerts: alert_share of Accounts, rounded up
 	Released int    `json:"released"` // number of scores released, at most Budget
-	// Crowded is the number of accounts, released or not, that newly qualified when the falling
-	// alert threshold first admitted more accounts than Budget allows. It is 0 if that never
-	// happened.
+	// The search for alerts lowers a threshold step by step. Crowded is the number of accounts,
+	// released or not, that newly qualified in the step that first exceeded Budget. It is 0 if no
+	// step did.
 	Crowded int `json:"crowded"`
 	Tied    int `json:"tied"` // number of accounts not released because they lost a tie-break
 }
@@ -26,9 +26,8 @@ type AlertCount struct {
 // step of the bank's search for alerts; see [ladder.Descent] and PROTOCOL.md, section 4.6. All
 // parties compute the search state from the log, so a bank cannot choose what is revealed.
 //
-// The round requires all members, because detecting a forged share takes t+1 honest shares. By
-// forging shares, a member could keep every score in the search until all the score's bits were
-// revealed.
+// The round requires all members, because detecting a forged share takes t+1 honest shares. An
+// undetected forger could keep the scores in the search until all their bits were revealed.
 type flags struct {
 	*alertState
 	circuit  ladder.Circuit   // this party's shares of the comparison results; zero for an auditor
@@ -126,10 +125,10 @@ func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 }
 
 func (r *release) Next(in party.Inbox) (party.Round, error) {
-	// A member in in.Lost left without a head on the log, and votes do not list such members as
-	// absent. The voters may therefore have used a share that is missing here, so abort. A
-	// malicious party gains nothing from this, since it could also force an abort by forging a
-	// share.
+	// Abort if a member left without a head on the log. The votes that complete this round
+	// (PROTOCOL.md, section 1.6) do not list such a member as absent, so others may have used a
+	// share that is missing here. A malicious party gains nothing from this, since it could also
+	// force an abort by forging a share.
 	if in.Lost != 0 {
 		return nil, fmt.Errorf("%w: the log may lack a member's share", party.ErrSplit)
 	}

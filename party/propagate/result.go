@@ -48,14 +48,15 @@ type Report struct {
 	// this bank's scores but were rejected during matching.
 	Dropped []int
 	// SingleSource counts the local accounts whose opened score could reveal a foreign payer's
-	// score: they have foreign payers, but fewer than two with agreed amounts.
+	// score. Such an account has foreign payers, but fewer than two of them paid an amount that
+	// both banks agree on.
 	SingleSource int
 	Withheld     int      // number of local scores withheld because they could reveal foreign scores
 	Excluded     []string // peers that were excluded when the scores were opened
 	Left         []error  // known reasons why excluded members left; see party.Inbox
 	Matching     ledger.Matching
 	Alerts       []AlertCount // every bank's alert statistics, if alert_share is set
-	HubLimit     uint32       // hub limit at the start of the session, even if it has since changed
+	HubLimit     uint32       // value of [ledger.Rules.HubLimit] when the session started
 }
 
 // scoresOf unpacks plaintexts into scores. If a value is out of range, it returns no scores and an

@@ -9,11 +9,11 @@ import (
 	"riskprop/schema"
 )
 
-// scores is the round for one step, that is, one iteration of one period; see PROTOCOL.md, section
-// 3.2. In the round named "scores.z.i", every party computes the input scores for iteration i of
-// period z and sends them to itself. It also sends each peer re-randomized ciphertexts of the
-// scores that the peer needs, in the agreed order. A sourceCollector gathers the incoming scores,
-// and the next round applies the update rule to them.
+// scores is the round for one step, where a step is one iteration of one period; see PROTOCOL.md,
+// section 3.2. The round for iteration i of period z is named "scores.z.i". Each party computes the
+// step's input scores and sends them to itself. It also sends each peer re-randomized ciphertexts
+// of the scores that the peer needs, in the agreed order. A sourceCollector gathers the incoming
+// scores, and the next round applies the update rule to them.
 type scores struct {
 	*agreed
 	step     int        // zero-based iteration across all periods; period = step / iterations

@@ -46,8 +46,8 @@ func reconciles(m schema.PropagateManifest) bool {
 	return schema.VersionFeatures(m.Version).Reconciles
 }
 
-// Validate checks everything that a party can check without the others. The error says which
-// parameter or input to change.
+// Validate checks that the manifest is valid and consistent with the roster, key and ledger. The
+// error says which parameter or input to change.
 func (c Config) Validate() error {
 	if err := c.Manifest.Validate(); err != nil {
 		return err
@@ -149,8 +149,8 @@ type setup struct {
 	perCiphertext int // scores in one packed ciphertext
 	slotBits      int
 
-	// In protocol 6, these fields, Key and Share are set in a copy of the setup after key
-	// generation.
+	// These fields describe the key that a protocol 6 session generates. Like Key and Share, they
+	// are set afterwards in a copy of the setup.
 	generated *keygen.Done
 	signs     *paillier.Signs
 }

@@ -1,8 +1,7 @@
 package propagate
 
 // countSources applies min_sources to the accounts selected for opening. It marks and counts the
-// accounts whose scores must be withheld. Among the rest, it counts the accounts whose score could
-// reveal the score of a single foreign payer.
+// accounts whose scores must be withheld, and computes [Report.SingleSource] for the rest.
 func (a *agreed) countSources() {
 	least := int(a.Manifest.MinSources)
 	sources := a.Ledger.MatchedSources(a.report.Matching, max(2, least))

@@ -57,8 +57,8 @@ type Account struct {
 	Score    float64 // initial risk, from 0 to 1
 	OwnFunds float64 // cash and other income not received as a payment
 
-	// PrivateScore is the full initial risk, when Score is only the portion that may reach other
-	// banks. If zero, Score is used.
+	// PrivateScore is the full initial risk. Set it if Score holds only the portion that may reach
+	// other banks. It defaults to Score.
 	PrivateScore float64
 }
 
@@ -70,7 +70,7 @@ type Payment struct {
 	// currency's smallest unit to remove floating-point error.
 	Amount float64
 	Period int
-	Kind   string // optional; see Parameters.LeaveOut
+	Kind   string // optional payment type; see Parameters.LeaveOut
 }
 
 // Read implements [Data].

@@ -19,7 +19,7 @@ import (
 // Erasure lists the files that [Forget] deletes and keeps at a bank. It contains no account ids. It
 // is exported for riskprop's own commands.
 type Erasure struct {
-	Forgotten config.Forgotten `json:"forgotten"` // includes previously forgotten months
+	Forgotten config.Forgotten `json:"forgotten"` // months forgotten now or earlier
 	Deleted   []ErasedPath     `json:"deleted"`
 	Rewritten []string         `json:"rewritten"` // files from which copies of old outcomes are removed
 	Remaining []RemainingPath  `json:"remaining"`
@@ -122,8 +122,8 @@ func (m *Month) trainingMonths() (months []string) {
 	return months
 }
 
-// checkClosed returns an error if the bank has yet to finish one of the given months, or if an
-// unfinished session that cannot be retried still needs their data.
+// checkClosed returns an error if the bank has yet to finish one of the given months. It also fails
+// if those months' data are needed by an unfinished session that cannot be retried.
 func (m *Month) checkClosed(months config.Forgotten) error {
 	if m.Config.Invitation == nil {
 		return nil

@@ -50,7 +50,8 @@ func (r *run) checkFresh() error {
 		if !config.IsMonth(about) || about == r.covers {
 			continue
 		}
-		// Reread the data only if their dates are consistent with that run's month.
+		// Reread the data with the earlier run's setting, unless the dates already rule out that
+		// run's month.
 		if run.Rules.Reconcile == other.Reconcile && l.CheckMonth(about) == nil {
 			l, err = readAgain()
 		}

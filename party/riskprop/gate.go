@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// scoreGate authorizes a party's writes to the log until the party sends its first score. It calls
-// run.guard in each of these rounds, and allows no score until the run has been recorded on disk
+// scoreGate authorizes a party's writes to the log. It calls run.guard in each round up to and
+// including the first that sends scores. It allows no score until the run has been recorded on disk
 // and counted against max_runs.
 type scoreGate struct {
 	run     *run
@@ -116,9 +116,9 @@ func (g *scoreGate) isResuming(ctx context.Context, w *sent.Watermark) (bool, er
 	return r.limit().HasParts(ctx, g.log, r.logSession(), g.scoreRound)
 }
 
-// claimRun records the current run, own, in the bank's run history, or fails if that would exceed
-// max_runs. Any unrecorded earlier runs are recorded first, so that concurrent processes try to
-// create the same numbered file and only one succeeds.
+// claimRun adds own to the bank's run history, or fails if that would exceed max_runs. Any
+// unrecorded earlier runs are recorded first, so that concurrent processes try to create the same
+// numbered file and only one succeeds.
 func (r *run) claimRun(own sent.Run, logged []sent.Run) error {
 	for own.Covers != "" {
 		h, err := sent.ReadHistory(r.Config, own.Covers, logged)
@@ -126,7 +126,8 @@ func (r *run) claimRun(own sent.Run, logged []sent.Run) error {
 			return err
 		}
 		if slices.ContainsFunc(h.Runs, own.Is) {
-			return disk.SyncFolder(filepath.Dir(h.Next)) // the record's writer may have died before syncing
+			// The process that recorded this run may have died before syncing.
+			return disk.SyncFolder(filepath.Dir(h.Next))
 		}
 		own.MaxRuns = r.limit().MaxRuns(h)
 		if err := r.limit().Check(h.Sessions(), own.MaxRuns); err != nil {

@@ -26,8 +26,9 @@ import (
 	"riskprop/schema"
 )
 
-// Local runs a whole consortium in one process, for demos and tests. It reads all banks' data, but
-// the parties still sign, seal and verify everything as in a real deployment.
+// Local runs a whole consortium in one process, for demos and tests. It reads all banks' data.
+// Unless Plaintext is set, the parties still sign, seal and verify their messages as in a real
+// deployment.
 type Local struct {
 	Banks      map[string]Data // data of 3 to 31 banks, keyed by name
 	Parameters Parameters
@@ -57,8 +58,8 @@ type LocalOutcome struct {
 // localRun holds the state of one call to [Local.Run].
 type localRun struct {
 	Local
-	banks     []string         // sorted
-	ledgers   []*ledger.Ledger // in the same order as banks
+	banks     []string         // bank names, sorted
+	ledgers   []*ledger.Ledger // ledgers[i] belongs to banks[i]
 	labels    map[string]ledger.Labels
 	keygen    schema.KeygenManifest
 	propagate schema.PropagateManifest
@@ -132,7 +133,8 @@ func (r *localRun) warnIfEmpty() {
 	}
 }
 
-// prepare reads the data, and checks everything that can be checked before the work begins.
+// prepare validates the parameters and the evidence path, reads the data, and calls r.Loaded if it
+// is set.
 func (r *localRun) prepare() (err error) {
 	if r.Plaintext && r.Evidence != "" {
 		return errors.New("a plaintext run produces no evidence: unset Plaintext or Evidence")

@@ -23,10 +23,10 @@ type member struct {
 	trace    Trace
 	dry      bool
 
-	log     *jet.Log                                 // nil until connected, and in offline tests
+	log     *jet.Log                                 // log handle; nil until connected, and in offline tests
 	logTime func(context.Context) (time.Time, error) // the log's clock; nil until connected
 	ticks   <-chan time.Time
-	workers job.Runner // nil without workers
+	workers job.Runner // runs jobs on the bank's workers; nil if there are none
 }
 
 // openMember loads the party's identity. If consortium is not nil, it is used instead of the
@@ -37,7 +37,8 @@ func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (
 	}
 	manifest, _ := p.Session.Propagation()
 	log := p.Config.Log
-	if manifest.OwnKey() { // other sessions reuse a key, and must use the log on which it was generated
+	// A session that reuses a key must stay on the log where that key was generated.
+	if manifest.OwnKey() {
 		log = p.Config.LogOf(config.Month(manifest))
 	}
 	settings := p.Config.OnLog(cmp.Or(log, config.DefaultLog))
