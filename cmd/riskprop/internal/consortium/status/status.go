@@ -141,7 +141,7 @@ type run struct {
 	party       *config.Party // most recently loaded configuration
 	screen      watch.Screen
 	log         bus.Log
-	live        atomic.Pointer[jet.Log] // JetStream handle that log reads from
+	live        atomic.Pointer[jet.Log] // JetStream handle underlying the log field
 	known       *config.Consortium      // consortium with all its known rosters
 	month       *month.View             // month being shown, or nil
 	partTimeout time.Duration
@@ -271,8 +271,8 @@ func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, s
 }
 
 // showWithoutKey shows a propagation whose key is unavailable for the given reason. It returns an
-// error if the propagation already has a valid head. Members cannot send without a key, so they
-// must then be using a key from another key generation or log.
+// error if the propagation already has a valid head. Sending a head requires a key, so the sender's
+// key must come from another key generation or log.
 func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason string) error {
 	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(d.ID, schema.Propagate), func(record bus.Record) error {
 		if event, err := schema.Open(record.Subject, record.Data, d.Roster); err == nil {

@@ -44,9 +44,8 @@ func overview(all monitor.Overview) string {
 
 func hasAction(b month.Bank) bool { return b.Action != "" }
 
-// monthText formats v with one line per bank. The alone flag means that v is the only month shown.
-// The text then lists every closed attempt rather than just the last, and may add advice on
-// starting the run.
+// monthText formats v with one line per bank. Set alone if v is the only month shown. The text then
+// lists every closed attempt rather than just the last, and may add advice on starting the run.
 func monthText(v month.View, alone bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s.\n", v.Month, headline(v))

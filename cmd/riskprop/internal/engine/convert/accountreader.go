@@ -20,8 +20,8 @@ type accountReader struct {
 }
 
 // account returns the index of the account given by idColumn and bankColumn in the current row. If
-// the bank column is blank, the bank is inferred from the IBAN, or the account is assigned to the
-// exporting bank, a placeholder bank or a synthetic bank.
+// the bank column is blank, the bank may be inferred from the IBAN. The fallbacks are the exporting
+// bank, a placeholder bank or a synthetic bank.
 func (r *accountReader) account(idColumn, bankColumn int) uint32 {
 	k := key{id: r.row.id(idColumn)}
 	if !r.row.blank(bankColumn) {

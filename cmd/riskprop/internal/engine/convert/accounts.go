@@ -19,8 +19,10 @@ type key struct {
 // account holds an account's identity and incoming totals. It is kept small because accounts can
 // outnumber payments.
 type account struct {
-	id           string
-	cash, income float64 // cash sums deposits and listed own funds; income sums other incoming payments
+	id string
+	// cash is the sum of deposits and of own funds from a customer list. income is the sum of other
+	// incoming payments.
+	cash, income float64
 	bank         uint32
 	line         uint32 // input line of the first incoming payment, for reporting a missing score
 }
@@ -42,14 +44,14 @@ type mention struct {
 type accountTable struct {
 	known    *index            // finds accounts by bank and id; nil after freeze
 	listed   map[uint32]listed // accounts that are in a customer list
-	labelled map[uint32]bool   // accounts with a positive label, or in a transaction with one
+	labelled map[uint32]bool   // accounts that have a positive label, directly or through a transaction
 	business map[string]int32  // index of each line of business; 0 means unknown
 	bankAt   []uint32          // each account's bank, packed for cache locality; set by freeze
 
 	// Padding avoids false sharing: the list field is written while other goroutines read the
 	// fields above.
 	_    [64]byte
-	list []account // index 0 is reserved for "no account"
+	list []account // accounts by index; index 0 means "no account"
 }
 
 func newAccountTable() *accountTable {
@@ -121,9 +123,10 @@ func (t *accountTable) groupingIsConsistent() bool {
 	})
 }
 
-// place moves accounts from placeholder banks to their real bank, if other rows reveal it for the
-// same account or bank code. The rest are treated as outside the consortium. It returns each
-// account's new index, which changes if the account is merged with an existing one.
+// place moves accounts from placeholder banks to their real banks. It finds the real bank in other
+// rows with the same account or bank code. Accounts that it cannot move are treated as outside the
+// consortium. It returns each account's new index, which changes if the account is merged with an
+// existing one.
 func (t *accountTable) place(banks *bankTable, payments []payment) []uint32 {
 	learned := banks.learnCodes(t.list, payments)
 	var members []uint32

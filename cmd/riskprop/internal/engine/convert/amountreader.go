@@ -54,7 +54,8 @@ func (r *amountReader) read(column int) (m money, negative bool) {
 func (r *amountReader) readFiltered() (sum money) {
 	for _, column := range []int{columns.Amount, columns.Debit, columns.Credit} {
 		number, err := tabular.ParseNumber(r.row.text(column), 0)
-		// Number updates the column's inferred decimal mark, so call it only for ambiguous values.
+		// Call r.row.Number only for ambiguous values, because it updates the column's inferred
+		// decimal mark.
 		if err == tabular.ErrAmbiguous {
 			number, err = r.row.Number(r.row.Fields[column])
 			if err != nil { // an earlier row in the batch may reveal the decimal mark
@@ -73,8 +74,9 @@ func (r *amountReader) readFiltered() (sum money) {
 
 // denomination holds a row's currency information for one amount.
 type denomination struct {
-	column     int
-	cell, sign string // value of the currency column; symbol or code attached to the amount
+	column int
+	// cell is the value of the currency column. sign is the symbol or code attached to the amount.
+	cell, sign string
 }
 
 type cachedRate struct {
@@ -149,9 +151,8 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	case rate == 0, stated == "" && base == "" && rate != config.OneRate:
 		return 0, fmt.Errorf("the amounts are in %s (set currency in the mapping to its code, "+
 			"and add its exchange rate under rates)", name)
-	// The header or the amount itself names the output currency, so no conversion is needed. If the
-	// mapping lists a rate other than 1 for that currency, the rate is meant for a source that
-	// exports cents.
+	// The header or the amount itself names the output currency, so no conversion is needed. Ignore
+	// the mapping's rate: a rate other than 1 is meant for a source that exports cents.
 	case stated == "" && strings.EqualFold(name, base):
 		return config.OneRate, nil
 	}

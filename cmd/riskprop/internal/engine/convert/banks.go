@@ -16,8 +16,8 @@ import (
 // directory looks up members by the bank codes listed in a mapping.
 type directory struct {
 	exact     map[string]string
-	folded    map[string]string          // member by normalized code; "" if ambiguous
-	offices   map[string]string          // member by listed BIC
+	folded    map[string]string          // maps a normalized code to its member, or to "" if ambiguous
+	offices   map[string]string          // maps a listed BIC to its member
 	countries map[string]map[string]bool // countries in each member's BICs and IBAN prefixes
 }
 
@@ -100,7 +100,7 @@ type bankTable struct {
 	mapping      *config.Map
 	directory    directory
 	own          string // bank that exported the tables; empty if they cover several banks
-	numSynthetic int    // number of made-up banks that accounts are spread over if the tables name no banks
+	numSynthetic int    // number of banks invented for tables that name no banks
 
 	names    []string                 // bank names as written to the output
 	byName   map[string]uint32        // bank index by name
@@ -180,9 +180,9 @@ func (b *bankTable) addCode(c cell.BankCode) (bank uint32) {
 	return bank
 }
 
-// learnCodes returns, for each IBAN bank code, up to two banks that the input associates with that
-// code. If this reveals no code for the exporting bank, its codes are inferred by assuming that
-// every payment involves one of its customers.
+// learnCodes maps each IBAN bank code to the banks that use it in the input, keeping at most two.
+// If it finds no code for the exporting bank, it infers that bank's codes by assuming that every
+// payment involves one of the bank's customers.
 func (b *bankTable) learnCodes(accounts []account, payments []payment) map[cell.BankCode][]uint32 {
 	learned, ownKnown := make(map[cell.BankCode][]uint32), b.own == ""
 	for _, a := range accounts[1:] {
@@ -219,8 +219,8 @@ func (b *bankTable) otherNames() string {
 	return ledger.QuoteAll(slices.DeleteFunc(slices.Clone(b.names), func(name string) bool { return name == b.own }))
 }
 
-// largest returns the count banks with the most accounts, or fewer if there are not that many. It
-// ignores placeholder banks. For a single bank's export, it returns only that bank.
+// largest returns the banks with the most accounts, at most count of them. It ignores placeholder
+// banks. For a single bank's export, it returns only that bank.
 func (b *bankTable) largest(count int, accounts *accountTable) []uint32 {
 	if b.own != "" {
 		return []uint32{b.index(b.own)}

@@ -21,8 +21,8 @@ import (
 // booked. Therefore paymentParser.parse must not read anything that booker.bookDraft writes. That
 // includes the account index, so forks look up accounts in a second pass, while booking is paused.
 
-// Batch sizes in bytes. Batches start small because many early rows introduce a new bank or payment
-// kind, so the main parser has to parse them again.
+// Batch sizes in bytes. Early rows often introduce a new bank or payment kind, and the main parser
+// must parse those rows again. Batches start small to limit this wasted work.
 const (
 	firstBatch = 1 << 12
 	maxBatch   = 1 << 19

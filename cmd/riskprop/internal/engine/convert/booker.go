@@ -45,7 +45,8 @@ func (b *booker) book(r *parsedRow) {
 		return
 	}
 	b.checker.addToDay(p)
-	b.journal.add(b.row, p) // even if outside the date range, since a reversal may match it
+	// Add p even if it is outside the date range, since a reversal may match it.
+	b.journal.add(b.row, p)
 }
 
 // recordIncluded updates the diagnostics for the kind and payee of p, a payment that is included in
@@ -84,8 +85,8 @@ func (b *booker) bookDraft(d *rowDraft) {
 	}
 	d.resolve()
 	if !d.filtered && b.row.has(columns.Time) && b.times.clock.MayBeMidnight() {
-		// The fork used its own clock, so reread the time with the main parser's clock, which must
-		// see it for [cell.Clock.AtMidnight]. The fork has already validated the time.
+		// [cell.Clock.AtMidnight] depends on all times read, but the fork used a separate clock.
+		// Reread this time with the main parser's clock. The fork has already validated it.
 		_, _, _ = b.times.read()
 	}
 	b.examine(&d.parsedRow)

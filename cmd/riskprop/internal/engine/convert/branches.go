@@ -19,12 +19,12 @@ type branchTable struct {
 	listed map[memberForm]int // number of mapped codes per member and form, such as BIC or national code
 	byText map[branchText]branch
 	byCode map[string]branch // branch by normalized code
-	codes  []branchCode      // indexed by branch
+	codes  []branchCode      // code of each branch
 	found  sniff.Finding
 
-	// misattributed is set if a statement's own account appears with another member's code. The
-	// code column must then describe the counterparty, so the detected conflicts are unreliable and
-	// are not reported.
+	// misattributed is set if the account that a statement belongs to appears with another member's
+	// code. This means that the code column describes the counterparty. The detected conflicts are
+	// then unreliable and are not reported.
 	misattributed bool
 }
 
@@ -44,13 +44,12 @@ type memberForm struct {
 	form   cell.CodeForm
 }
 
-// branchText is the text of a cell that may hold a branch code, with details of the account that it
-// describes.
+// branchText pairs a cell that may hold an account's branch code with details of that account.
 type branchText struct {
 	text    string
 	bank    uint32
 	certain bool
-	holder  bool // the statement belongs to this account
+	holder  bool // whether this is the statement's own account
 }
 
 func newBranchTable(banks *bankTable) *branchTable {
@@ -63,8 +62,8 @@ func newBranchTable(banks *bankTable) *branchTable {
 	return t
 }
 
-// distinguishes reports whether b.bank is a member and b.text may be one of several branch codes
-// that it uses.
+// distinguishes reports whether b.text could tell the branches of b.bank apart. It is false if that
+// bank is not a member.
 func (t *branchTable) distinguishes(b branchText, form cell.CodeForm) bool {
 	name := t.banks.names[b.bank]
 	switch {
@@ -95,7 +94,7 @@ func (t *branchTable) add(b branchText) (index branch) {
 	return index
 }
 
-// record compares m's branch code with the code stored for that account, and records a conflict if
+// record compares m's branch code with the code stored for m's account, and records a conflict if
 // they differ. Codes of different forms, such as a BIC and a sort code, do not conflict; the more
 // specific one is stored.
 func (t *branchTable) record(row *cursor, m *mention, known *index) {

@@ -109,7 +109,7 @@ type placement struct {
 	day         cell.Day
 	set         bool
 	period      int // period containing day, or -1 if day is outside the date range
-	first, last int // range of periods within the mapping's Margin days of day
+	first, last int // range of periods that contain day if extended by the margin
 }
 
 // placements caches the placement of each day, indexed by day modulo 512.

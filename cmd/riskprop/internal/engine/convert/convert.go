@@ -1,6 +1,6 @@
 // Package convert turns a bank's exported tables, or a public data set, into the folders that a
-// party reads. Support for input layouts that package ledger cannot read is confined to this
-// package and its subpackages.
+// party reads. It handles input layouts that package ledger cannot read, and uses package tables to
+// open the files.
 //
 // # Steps
 //
@@ -22,8 +22,9 @@
 //
 // See docs/data.md and docs/formats.md for the full rules. Ids other than IBANs are kept unchanged,
 // including leading zeros. Payments with the same payer, payee, period and kind are summed.
-// Self-payments, zero amounts and cash withdrawals affect no score and are omitted. Cash deposits
-// become the account's own funds.
+// Self-payments, zero amounts and cash withdrawals affect no score and are omitted. With
+// [Job.Days], however, payments are summed by day, and withdrawals are kept for the investigators'
+// report. Cash deposits become the account's own funds.
 //
 // An account's initial score comes from the customer list. Without a score column, it is the
 // fraction of the account's money that was deposited as cash:

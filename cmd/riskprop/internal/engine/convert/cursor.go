@@ -28,7 +28,7 @@ type cursor struct {
 	used   []int           // fields that are mapped or inspected for warnings
 	blanks map[string]bool // cached results of [cursor.blank], by cell text
 
-	// Set by network.watch.
+	// network.watch sets these fields in order to inspect columns beyond the mapped ones.
 	shapes *sniff.Detector
 	codes  [columns.FirstCondition][]sniff.CodeField // possible branch code fields for each account column
 	flags  []cell.StatusFlag

@@ -84,8 +84,8 @@ func (r *listReader) check(log Logger, hasSources bool) {
 		"if it is a customer list, add it to accounts.files",
 		r.row.Name, ledger.QuoteAll([]string{signs.Date, signs.Amount}))
 	sure := signs.Clear && !r.row.has(columns.ListScore) && !r.row.has(columns.ListFunds)
-	// For compatibility, a mapping without a sources section must accept lists with dates and
-	// amounts, such as a list of loans.
+	// For compatibility, be more lenient if the mapping has no sources section. A customer list,
+	// such as a list of loans, may have dates and amounts.
 	if !hasSources {
 		sure = sure && signs.NamedAsCash
 	}

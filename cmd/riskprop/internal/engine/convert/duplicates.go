@@ -36,13 +36,13 @@ func (d *duplicates) finish() {
 
 // version is a compact record of a row that has a transaction id.
 type version struct {
-	key     uint64 // hash of the id and the source system; legBits hold the row's debit, reversal and filter flags
+	key     uint64 // hash of the id and the source system, with the row's flags in legBits
 	content uint32 // a hash of the payment
 	line    uint32 // line number across all files, or 0 if the slot is free
 }
 
-// A leg distinguishes rows that may legitimately share a transaction id: the debit and credit of a
-// transfer, their reversals, and a filtered row.
+// Several rows may legitimately share a transaction id: the debit and credit of a transfer, their
+// reversals, and a filtered row. Each of these roles is called a leg.
 const (
 	bookedLegs  = debited | reverses
 	filteredLeg = bookedLegs + 1
@@ -92,8 +92,8 @@ func (h *rowHasher) identify(row *cursor) identity {
 	}
 	h.joined = joined
 	hash := maphash.Bytes(h.rowSeed, joined)
-	// Take the shard from the middle bits, because the repeats type uses the low bits for sampling
-	// and the high bits to select a slot.
+	// Take the shard from the middle bits of the hash. The low bits are used for sampling and the
+	// high bits select a slot; see repeats.go.
 	return identity{hash: hash, shard: uint8(hash >> 24)}
 }
 

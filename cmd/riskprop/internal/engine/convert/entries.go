@@ -32,7 +32,7 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 		}
 		reversed = marked || (k.cashIn && negative && meaning != config.NegativeCredit)
 	case marked && meaning == "" && p.layout.oneSided() && hasDeposits:
-		// Whatever its sign, the row may reverse either a deposit or a withdrawal.
+		// The sign does not tell whether the row reverses a deposit or a withdrawal.
 		m, _ = p.amounts.read(columns.Amount)
 		return m, reverses | eitherWay
 	case p.row.has(columns.Account), meaning == config.NegativeDebit, meaning == config.NegativeCredit:
@@ -58,8 +58,8 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 
 // entryByParties is like entry, for a statement with payer and payee columns but no direction
 // column. For a cash deposit or withdrawal, the kind gives the direction. Otherwise the direction
-// depends on whether the account holder is the payer or the payee or, if that is unclear, on the
-// sign.
+// depends on whether the account holder is the payer or the payee. If that is unclear, the sign
+// decides.
 func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 	m, negative := p.amounts.read(columns.Amount)
 	minusIsDebit := negative && p.layout.Negative != config.NegativeReversal

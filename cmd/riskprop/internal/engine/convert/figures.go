@@ -22,8 +22,8 @@ const (
 	moneyIn    = "money_in"
 	moneyOut   = "money_out"
 	cashShare  = "cash"
-	bankShare  = "bank:"              // a prefix, followed by the member's name
-	recurring  = "recurring_accounts" // share of accounts with several rows, which should reappear next month
+	bankShare  = "bank:"              // key prefix for the share of rows with each member bank
+	recurring  = "recurring_accounts" // share of accounts with several rows; these accounts should reappear next month
 	knownShare = "known_accounts"     // share of accounts that also appear in last month's folder
 )
 
@@ -37,9 +37,9 @@ func (f *flow) add(p payment) {
 	f.squares += m * m
 }
 
-// weight returns Kish's effective sample size, raised to at least 11 and then capped at the number
-// of rows. Without the lower bound, a few huge payments could make the weight too small to trigger
-// an alarm, even for amounts exported in cents instead of euros.
+// weight returns Kish's effective sample size, but at least 11, and never more than the number of
+// rows. Without the lower bound, a few huge payments could make the weight too small to trigger an
+// alarm, even if amounts were exported in cents instead of euros.
 func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(1, f.squares))) }
 
 // measure computes the totals and figures of bank, given an index of last month's accounts. It must

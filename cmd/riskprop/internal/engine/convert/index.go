@@ -8,7 +8,7 @@ import "hash/maphash"
 // among 100 million keys is 4e-9.
 type index struct {
 	seeds [2]maphash.Seed
-	slots []slot // the length is a power of two
+	slots []slot // hash table slots; the length is a power of two
 	used  int
 }
 
