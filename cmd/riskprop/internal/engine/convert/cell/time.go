@@ -151,7 +151,7 @@ func (c *Clock) inZone(s dates.Stamp) (Day, error) {
 		return 0, errors.New("the time zone is unknown or ambiguous (export an offset such as +01:00)")
 	}
 	at := s.Wall
-	if c.Zone == nil && at.Hour() == 0 && at.Minute() == 0 { // treat 00:00 as a plain date, as databases export it
+	if c.Zone == nil && at.Hour() == 0 && at.Minute() == 0 { // databases export plain dates with the time 00:00
 		s.Timed = false
 	}
 	if zone := cmp.Or(s.Zone, c.ExportZone); s.Timed && zone != nil {

@@ -141,7 +141,8 @@ func Bind(s *config.Source, header []string) (Binding, error) {
 	if s.Transactions == (config.TransactionColumns{}) { // transactions are mapped under "sources" instead
 		return list, listErr
 	}
-	// Positional columns fit any table, so a customer list that matches by name takes precedence.
+	// Positional columns fit any table. With "header: false", a customer list that matches by name
+	// therefore takes precedence.
 	listByName := listErr == nil && len(namesIn(accounts)) > 0 && len(namesIn(transactions)) == 0 &&
 		s.Header != nil && !*s.Header
 	if err == nil && !listByName {
@@ -161,10 +162,13 @@ func Bind(s *config.Source, header []string) (Binding, error) {
 // ByName reports whether any column is specified by name rather than by position.
 func (b Binding) ByName() bool { return len(namesIn(b.Names)) > 0 }
 
-// YieldsTo reports whether other takes precedence over b when both fit the same file. The first
-// criterion on which they differ decides: having a path pattern, specifying columns by name, and
-// reading transactions rather than customers. If both specify columns by name, mapping a strict
-// superset of the fields breaks a tie.
+// YieldsTo reports whether other takes precedence over b when both fit the same file. These rules
+// apply in order:
+//
+//   - A binding with a path pattern beats one without.
+//   - Columns specified by name beat columns specified by position.
+//   - A transactions table beats a customer list.
+//   - If both use names, a binding that maps a strict superset of the other's fields wins.
 func (b Binding) YieldsTo(other Binding) bool {
 	exceeds := func(x, y Binding) bool {
 		return slices.ContainsFunc(x.Fields, func(field int) bool { return !slices.Contains(y.Fields, field) })

@@ -56,7 +56,8 @@ var dataSets = map[string]dataSet{
 	"paysim": {
 		unused: []string{"oldbalanceOrg", "oldbalanceOrig", "newbalanceOrig", "oldbalanceDest", "newbalanceDest",
 			"isFlaggedFraud"},
-		foreign: []string{"alertID", "isSAR", "bankOrig", "isMoneyLaundering"}, // AMLSim's log, AMLGentex, AMLNet
+		// These columns come from AMLSim's log, AMLGentex and AMLNet.
+		foreign: []string{"alertID", "isSAR", "bankOrig", "isMoneyLaundering"},
 		kinds:   []string{"CASH_IN", "CASH_OUT", "DEBIT", "PAYMENT", "TRANSFER"},
 	},
 	"amlworld":      {unused: []string{"Amount Paid", "Payment Currency"}, positional: "account"},

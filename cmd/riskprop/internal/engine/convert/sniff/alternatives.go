@@ -52,7 +52,8 @@ func sideOf(name string) int {
 type alternative struct {
 	column, field int
 	// named is set if the field's name clearly denotes an account of the same party as the mapped
-	// column. If it is not set, the candidate is dropped as soon as a row has a value in both.
+	// column. Otherwise the candidate is dropped as soon as a row fills both the field and the
+	// mapped column.
 	named bool
 	found Finding
 }
@@ -92,8 +93,9 @@ var (
 	isCommonWord = cell.Matcher(`^(` + fillers + `|` + accountWords + `)$`)
 )
 
-// sharesWord reports whether a and b share a distinctive word, as iban_ordenante and
-// cuenta_ordenante do. This links one party's columns in any language.
+// sharesWord reports whether a and b share a distinctive word of five or more letters, as
+// iban_ordenante and cuenta_ordenante do. This links one party's columns without knowing the
+// language.
 func sharesWord(a, b string) bool {
 	return slices.ContainsFunc(longWord.FindAllString(strings.ToLower(a), -1), func(word string) bool {
 		return !isCommonWord(word) && strings.Contains(strings.ToLower(b), word)
@@ -101,8 +103,8 @@ func sharesWord(a, b string) bool {
 }
 
 // isAccountNumber reports whether id could be an account number rather than a code, an amount, or a
-// placeholder such as -1 or 9999. It requires five digits, or just four characters if a.named is
-// set.
+// placeholder such as -1 or 9999. It requires at least five digits. If a.named is set, four
+// characters suffice.
 func (a *alternative) isAccountNumber(id string) bool {
 	if id[0] == '-' || strings.Trim(id, "9") == "" || !isIdentifier(id) {
 		return false
@@ -123,10 +125,12 @@ func (a *alternative) add(d *Detector, row *Row) bool {
 	if d.text(row, a.column) != "" {
 		return a.named
 	}
-	isMapped := func(column int) bool { return strings.HasSuffix(d.text(row, column), id) } // an IBAN may end in id
+	// Compare suffixes, since a mapped column may hold the same account in IBAN form.
+	isMapped := func(column int) bool { return strings.HasSuffix(d.text(row, column), id) }
 	isAccount := lacking && a.isAccountNumber(id)
 	if isAccount && !slices.ContainsFunc(columns.Accounts, isMapped) && a.found.Add(TwoColumns, row) {
-		a.found.Example = fmt.Sprintf("%.100q has no account, but %.100q has %s", // ISO 20022 has long names
+		// Allow 100 characters, since ISO 20022 column names are long.
+		a.found.Example = fmt.Sprintf("%.100q has no account, but %.100q has %s",
 			d.header[d.fields[a.column]], d.header[a.field], ledger.Quote(id))
 	}
 	return true

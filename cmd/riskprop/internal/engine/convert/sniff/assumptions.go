@@ -129,8 +129,9 @@ func (d *draft) reserveFlags() (reserved []*profile) {
 	return reserved
 }
 
-// suggestSkips adds a commented-out "skip" filter for unused columns that look like a flag or
-// status, or that have few distinct values and differ between rows with the same id.
+// suggestSkips adds a commented-out "skip" filter for each unused column that looks like a flag or
+// status. A column also qualifies if it has few distinct values and they differ between rows with
+// the same id.
 func (d *draft) suggestSkips(id *profile) {
 	isStatus := func(text string) bool { return cell.IsUnbooked(text) || cell.IsReversal(text) }
 	for _, c := range d.columns {

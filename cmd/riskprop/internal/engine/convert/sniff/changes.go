@@ -166,9 +166,9 @@ func (m *changeMarker) add(d *Detector, row *Row) bool {
 }
 
 // isConclusive reports whether the deletions seen justify a warning that the table is a change
-// feed. Deletions that the mapping filters out still do, because the rows that inserted those
-// payments remain. The exception is a flag such as is_deleted, where filtering suffices if each
-// payment has one row.
+// feed. The warning applies even if the mapping filters out the deletions, because the rows that
+// inserted those payments remain. With a flag such as is_deleted, however, filtering suffices if
+// each payment has one row.
 func (m *changeMarker) isConclusive(partlyFiltered bool) bool {
 	switch {
 	case m.name == deletedName:

@@ -25,8 +25,10 @@ var (
 
 // CodeField is a field that may hold an account's bank or branch code.
 type CodeField struct {
-	Field     int
-	Certain   bool // unmapped and clearly named as a branch code; used even if the mapping lists no codes
+	Field int
+	// Certain is set if the field is unmapped and its name clearly denotes a branch code. Such a
+	// field is used even if the mapping lists no codes.
+	Certain   bool
 	Ambiguous bool // the field may belong to a statement's counterparty instead of its account
 }
 

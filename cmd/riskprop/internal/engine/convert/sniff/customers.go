@@ -50,9 +50,9 @@ func (c *profile) namesAmount() bool {
 		(creditRole.whole(c.folded) && creditRole.fits(c.folded))
 }
 
-// namedAsList reports whether the file name suggests a customer list. If only the end of the name
-// does, the table must also have no amount column. This distinguishes deposit_accounts from
-// deposits_by_account.
+// namedAsList reports whether the file name suggests a customer list. If the name merely ends in a
+// word like "accounts", the table must also have no amount column. This distinguishes
+// deposit_accounts from deposits_by_account.
 func (s *sample) namedAsList() bool {
 	name := sourceName(s.general[0])
 	return namesList(name) || (endsAsList(name) && !slices.ContainsFunc(s.columns, (*profile).namesAmount))

@@ -18,7 +18,7 @@ type draft struct {
 	text strings.Builder
 	own  *profile // account holder column, if a statement also names payer and payee
 
-	common     *draft // collects top-level keys while an entry of "sources" is drafted; otherwise nil
+	common     *draft // collects top-level keys if this draft is an entry of "sources"; otherwise nil
 	currencies *profile
 	oneSided   bool // rows have no counterparty
 }

@@ -34,7 +34,7 @@ var (
 	namesIncome = cell.Matcher(`(?i)interest|zins|\brente|loan|cheque|checks?(\b|_)`)
 	namesList   = cell.Matcher("^" + listWords)
 	endsAsList  = cell.Matcher(listWords)
-	isGrouped   = cell.Matcher(`-(by|per|pro|je|nach|par)-`) // cash-by-account is not an account list
+	isGrouped   = cell.Matcher(`-(by|per|pro|je|nach|par)-`) // matches names like cash-by-account, which are not lists
 
 	// word matches a word in a file name. varies matches words that may change from month to month.
 	word   = regexp.MustCompile(`[\pL\pM]+`)
@@ -77,10 +77,9 @@ func generalPatterns(paths []string) (patterns []string) {
 	return patterns
 }
 
-// generalPattern builds a glob, such as *cash* or *cards*/*, from one element of a path, omitting
-// words that change from month to month. It prefers the last element that describes the table's
-// contents. Failing that, it prefers the last element that is more specific than a name like
-// "export".
+// generalPattern builds a glob, such as *cash* or *cards*/*, from one element of a path. It omits
+// words that change from month to month. Searching from the end, it prefers an element that
+// describes the table's contents, and otherwise avoids generic names like "export".
 func generalPattern(elements ...string) string {
 	var specific, generic string
 	for i, element := range slices.Backward(elements) {
@@ -101,7 +100,7 @@ func generalPattern(elements ...string) string {
 // listPattern returns a glob for a file that is mapped as a customer list. A folder name is used
 // only if it suggests a customer list, since parent folders may be unrelated to the export.
 func listPattern(path string) string {
-	const depth = 4 // as in customers/year=2026/month=11/part-0
+	const depth = 4 // path elements to examine, as in customers/year=2026/month=11/part-0
 	pattern := generalPattern(strings.Split(columns.LastElements(path, depth), "/")...)
 	if namesList(sourceName(pattern)) {
 		return pattern

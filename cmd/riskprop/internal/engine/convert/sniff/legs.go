@@ -39,7 +39,7 @@ func isSoleID(fields []int, field int) bool {
 // counterparty. Narrow fields keep the struct at 16 bytes.
 type legGroup struct {
 	key     uint64 // hash of the reference
-	balance uint16 // sum of each leg's hash of amount and day, with debits negated; 0 if the legs cancel out
+	balance uint16 // credits minus debits, each hashed from its amount and day; 0 if they cancel out
 	line    uint16 // low bits of the last leg's line number
 	account uint16 // hash of the last leg's account
 	debit   bool   // whether the last leg is a debit
@@ -59,7 +59,7 @@ const (
 // referenceEvidence is the evidence that one column links the legs of transfers.
 type referenceEvidence struct {
 	groups [groupStates]int // number of references by state; the singleLeg entry is unused
-	cash   bool             // the first pair found is classified as cash and is not linked by the transaction id
+	cash   bool             // the first match was a cash row, and this column is not the transaction id
 	found  Finding
 }
 
@@ -69,7 +69,7 @@ type referenceEvidence struct {
 type legTable struct {
 	recent, sampled []legGroup
 	added           uint64
-	columns         []referenceEvidence // in the order of Detector.references
+	columns         []referenceEvidence // evidence for each field in Detector.references
 }
 
 // slots returns the entries for key in t.recent and t.sampled. The second is nil if key is outside
@@ -96,21 +96,24 @@ func (t *legTable) get(key uint64) (g legGroup, found bool) {
 func (t *legTable) put(g legGroup) {
 	recent, sampled := t.slots(g.key)
 	*recent = g
-	if sampled != nil && (sampled.key == 0 || g.key <= sampled.key) { // smaller keys stay sampled longer
+	// On a collision, keep the smaller key, which stays in the shrinking sample for longer.
+	if sampled != nil && (sampled.key == 0 || g.key <= sampled.key) {
 		*sampled = g
 	}
 	t.added++
 }
 
 // finding returns the evidence for the first column in which more than a fifth of the repeated
-// references look like transfers. Two kinds of match can arise by chance, and are ignored unless
-// the column has at least three matches: cash rows, whose amounts tend to be round, and pairs whose
-// reference recurs in a further row, such as a fee.
+// references look like transfers.
+//
+// Weak evidence requires at least three matching pairs, since it can arise by chance. Cash rows are
+// weak evidence because their amounts tend to be round. So is a pair whose reference also appears
+// in a third row, such as a fee.
 func (t *legTable) finding() Finding {
 	const several = 3
 	for _, c := range t.columns {
 		repeated := c.groups[balanced] + c.groups[unbalanced]
-		transfers := min(c.found.Rows, repeated) // includes groups that later became unbalanced
+		transfers := min(c.found.Rows, repeated) // groups that were balanced at some point
 		if transfers < several {
 			transfers = c.groups[balanced]
 		}
@@ -122,10 +125,10 @@ func (t *legTable) finding() Finding {
 	return Finding{}
 }
 
-// addLeg adds row to the group of each of its references. Opposite legs in different accounts form
-// a transfer if they share the mapped transaction id. For other references, the legs must cancel
-// out in amount and day. If such a reference is short enough to be a statement line number, the
-// rows must also be close together.
+// addLeg groups row with earlier rows that share one of its references. A debit and a credit in
+// different accounts form a transfer if they share the mapped transaction id. If they share another
+// reference, they must also have the same amount and day. If that reference is short enough to be a
+// statement line number, the rows must be close together as well.
 func (d *Detector) addLeg(row *Row) {
 	const shortReference, nearby = 4, 10
 	for i, field := range d.references {
@@ -173,8 +176,8 @@ func (d *Detector) newGroup(row *Row, key uint64) legGroup {
 	return g
 }
 
-// join merges the earlier legs with the same reference into g. exact is set if the reference is the
-// mapped transaction id.
+// join adds the earlier legs that share g's reference to g. The exact parameter says whether that
+// reference is the mapped transaction id.
 func (g *legGroup) join(earlier legGroup, exact bool) {
 	g.balance += earlier.balance
 	transfer := g.account != earlier.account && g.balance == 0
@@ -184,7 +187,7 @@ func (g *legGroup) join(earlier legGroup, exact bool) {
 	switch {
 	case transfer:
 		g.state = balanced
-	case !exact: // a repeated transaction id is just a duplicate, not evidence against transfers
+	case !exact: // rows that share a transaction id may be duplicates, so they are not marked unbalanced
 		g.state = unbalanced
 	}
 }

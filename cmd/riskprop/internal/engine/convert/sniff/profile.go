@@ -27,7 +27,7 @@ type profile struct {
 	name   string         // name to use in a mapping
 	folded string         // header name, normalized by tabular.Fold
 	values map[string]int // count of each value, excluding blanks, placeholders and overlong values
-	cells  []string       // value in each row; "" if excluded from values
+	cells  []string       // value in each row; "" if blank, a placeholder or overlong
 	filled int
 	typed  bool   // the cells are numbers or dates, not text
 	taken  bool   // the column is reserved or already has a role
@@ -115,9 +115,9 @@ func (s *sample) isNamedLike(pattern string) bool {
 
 var dateSeparator = regexp.MustCompile(`^\d\d?[-./]`)
 
-// formOf returns the delimiter of a text table and the separator of the first date in its current
-// row. These distinguish layouts with the same header. It returns "" for other formats, and for a
-// row without a date.
+// formOf returns the delimiter of a text table, followed by the separator of the first date in the
+// current row if that date starts with one or two digits. These distinguish layouts with the same
+// header. It returns "" for other formats, and for a row without a date.
 func formOf(t *tables.Table) string {
 	at := slices.IndexFunc(t.Row, isDate)
 	if at < 0 || t.Format != tables.CSV {

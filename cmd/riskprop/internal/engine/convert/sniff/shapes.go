@@ -117,7 +117,7 @@ func (d *Detector) Fields() []int {
 		fields = append(fields, a.field)
 	}
 	for _, m := range d.markers {
-		if m.name != otherName || d.header[m.field] == "type" { // Maxwell change feeds use "type"
+		if m.name != otherName || d.header[m.field] == "type" { // the Maxwell tool names its operation column "type"
 			fields = append(fields, m.field)
 		}
 	}

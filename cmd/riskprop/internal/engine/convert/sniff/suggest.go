@@ -168,7 +168,7 @@ func (d *draft) currency(amount choice) choice {
 }
 
 // sides drafts and returns the account and bank columns, and reports whether the table is an
-// account statement. directed means that rows distinguish debits from credits.
+// account statement. The directed parameter says whether rows distinguish debits from credits.
 func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	if d.oneSided {
 		own := d.find(holderRole)
@@ -252,8 +252,8 @@ var (
 )
 
 // filters drafts the "skip" and "reversals" keys. If a flag such as is_reversed marks the original
-// payments, both the originals and their reversals are skipped. A reversal left without its
-// original would cancel some other payment.
+// payments, they are skipped. Their reversals must then be skipped too, or they would cancel other
+// payments.
 func (d *draft) filters(kinds *profile) {
 	var skip, warnings []string
 	condition := func(c *profile, values []string) string {

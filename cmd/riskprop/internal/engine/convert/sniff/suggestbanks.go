@@ -10,9 +10,9 @@ import (
 	"riskprop/schema"
 )
 
-// banks drafts the "banks" key from the bank codes found in the account and bank columns, sides. If
-// the most frequent code averages at least one occurrence per row, it probably belongs to the
-// exporting bank, whose name is in own.
+// banks drafts the "banks" key from the bank codes in sides, which holds the account and bank
+// columns. The own parameter names the exporting bank. The most frequent code probably belongs to
+// that bank if it occurs at least once per row on average.
 func (d *draft) banks(sides []*profile, own string) {
 	if own == "" && d.folderNames() {
 		return
@@ -67,7 +67,7 @@ func (d *draft) folderNames() bool {
 		return false
 	}
 	d.add("banks:", "the names of their folders; give two spellings of one bank the same name")
-	names := make(map[string]string) // keyed by normalized name, so variant spellings share a folder
+	names := make(map[string]string) // folder for each normalized bank name, shared by variant spellings
 	for _, valid := range mostFrequent(counts, func(text string) bool { return schema.ValidateName(text) == nil }) {
 		names[tabular.Fold(valid)] = valid
 	}

@@ -35,7 +35,7 @@ func (s *sample) hasTwoSides() bool {
 	}
 	known := purposeOf(s.general[0]) != unknownPurpose
 	if other := s.byName(counterpartyRole); known && ibans == 1 && other.profile != nil {
-		return len(other.topValues(cell.IsIBAN)) > 0 // non-IBAN values are merchant names or till accounts
+		return len(other.topValues(cell.IsIBAN)) > 0 // without IBANs, it probably lists merchants or tills
 	}
 	return s.namesTwoSides() || ibans > 1 || (ibans+others != 1 && !known)
 }
@@ -79,8 +79,8 @@ func (s *sample) purpose() purpose {
 // cashOrCards drafts the "cash" key for a table without counterparties.
 func (d *draft) cashOrCards(kinds *profile) {
 	use := d.purpose()
-	// A table of unknown purpose probably lists all kinds of payments if it is the only
-	// transactions table. If there are others, it probably lists cash.
+	// If the table's purpose is unknown, assume that it lists cash. But if it is the only
+	// transactions table, assume that it lists all kinds of payments.
 	general := use == unknownPurpose && d.common == nil
 	in := kinds.topValues(func(text string) bool {
 		looksLikeDeposit := isDeposit(text) || strings.EqualFold(text, "D")
@@ -129,10 +129,13 @@ func customersIn(kinds *profile, sides ...*profile) map[string]bool {
 	return customers
 }
 
-// keepsEdges reports whether rows of the given kind can safely be treated as cash. Doing so
-// discards their counterparty, which is in the column other. That is safe if no row has a
+// keepsEdges reports whether rows of the given kind can safely be treated as cash. Doing so keeps
+// the account in own and discards the counterparty in other. That is safe if no row has a
 // counterparty. Otherwise, kind must clearly mean cash, and at most 20% of its rows may lose a
-// counterparty that does not look like a till (an account with only cash rows).
+// counterparty.
+//
+// Likely tills do not count as losses. An account that has only cash rows is a likely till if it is
+// the sole counterparty, or if kind names a deposit or withdrawal.
 func keepsEdges(kinds *profile, kind string, own, other *profile, customers map[string]bool) bool {
 	if own.cells == nil || other.cells == nil {
 		return true
