@@ -28,8 +28,8 @@ func (w work) total() (sum stage) {
 	return sum
 }
 
-// largestDownload returns the most bytes that a party downloads in one encryption, scores, packing
-// or opening round.
+// largestDownload returns the size in bytes of a party's largest download in one round. It
+// considers the Encryption, Scores, Packing and Opening phases.
 func (w work) largestDownload(iterations int) float64 {
 	return max(w[propagate.Encryption].down, w[propagate.Scores].down/float64(max(1, iterations-1)),
 		w[propagate.Packing].down, w[propagate.Opening].down)
@@ -65,7 +65,8 @@ func (e *estimateReport) sessionSeconds(w work, readAhead float64) float64 {
 	if e.Key > 0 {
 		rounds += memory.AlertRounds
 	}
-	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen]) // not offloaded to workers
+	// These phases are not offloaded to workers.
+	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen])
 	return e.computeSeconds(data.cpu, e.Serial) + (data.up+data.down)/rate +
 		(1+later)*seconds(encryption, e.Workers) + seconds(sums, e.Workers) + seconds(w[propagate.Packing], e.Workers) +
 		seconds(rest, 0) + rounds*memory.RoundTrips*e.RoundTrip

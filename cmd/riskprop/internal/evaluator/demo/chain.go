@@ -19,7 +19,7 @@ const iterationsShown = 7
 // showChain shows how risk travels along the laundering chain of the built-in example. The banks
 // never decrypt intermediate scores, so it recomputes them from the pooled data.
 func showChain(u *ui.UI, ledgers []*ledger.Ledger, p config.Parameters) {
-	var accounts []ledger.Account // in the order of [plain.Network.Steps]
+	var accounts []ledger.Account // all banks' accounts, ordered like the scores from [plain.Network.Steps]
 	for _, l := range ledgers {
 		accounts = append(accounts, l.Accounts...)
 	}
@@ -44,7 +44,7 @@ func showChain(u *ui.UI, ledgers []*ledger.Ledger, p config.Parameters) {
 // column holds one score per account.
 func scoreColumns(ledgers []*ledger.Ledger, delta []float64) (header []string, columns [][]float64) {
 	network := plain.Join(ledgers)
-	if ledgers[0].Rules.Neighbourhood { // this method's intermediate values are not scores
+	if ledgers[0].Rules.Neighbourhood { // the neighbourhood method has no intermediate scores to show
 		var final []float64
 		for _, bank := range network.Propagate(delta, 1) {
 			for _, s := range bank.Scores {

@@ -68,7 +68,7 @@ func (o DemoOptions) Validate() error {
 	return nil
 }
 
-// Trial defaults, matching the configuration templates for a consortium and a new bank.
+// These defaults for a trial match the configuration templates for a consortium and a new bank.
 const (
 	trialAlertShare        = 0.02
 	trialHubLimit   uint32 = 100
@@ -76,8 +76,8 @@ const (
 
 // setUp implements --setup, which creates a trial consortium.
 func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
-	// Only the number of banks matters here. Without --data, Find returns the built-in example,
-	// which has as many banks as the data that the trial generates.
+	// setParameters needs only the number of banks. Without --data, the trial generates its data,
+	// but Find returns the built-in example. Both have the same number of banks.
 	_, banks, err := folders.Find(string(o.Data))
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	explain := func(err error) error { return err }
 	job.Loaded = func(ledgers []*ledger.Ledger) (err error) {
 		for i, l := range ledgers {
-			ledgers[i] = l.Compact() // in place, so the run and the plaintext check share one copy
+			ledgers[i] = l.Compact() // replace the ledger, so the run and the later accuracy check share one copy
 		}
 		in.Ledgers = ledgers
 		var paths []string

@@ -86,8 +86,8 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 }
 
 // topUnreportedTable lists each bank's highest-ranked unreported accounts. It replaces risesTable
-// for the neighbourhood method, which ranks by [ledger.Priority]. That value is a product involving
-// the initial score, so the difference between the two means little.
+// for the neighbourhood method, which ranks by [ledger.Priority]. A priority is a product involving
+// the initial score, so its rise over that score means little.
 func topUnreportedTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "top unreported", "rank", "alone", "initial", "g", "priority")

@@ -12,11 +12,11 @@ import (
 	"riskprop/party/ledger"
 )
 
-// step holds the result of one stage in ranking a new month, which has no reported accounts yet.
-// [stepNames] lists the stages.
+// step holds the result of one of the steps in [stepNames]. These steps rank a new month, which has
+// no reported accounts yet.
 type step struct {
 	Name     string `json:"step"`
-	Estimate        // average precision of the ranking at this stage
+	Estimate        // average precision of the ranking after this step
 }
 
 // stepNames names the results of [Options.measureNewMonth], in order. Each step builds on the
@@ -53,9 +53,9 @@ func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
 	return l, nil
 }
 
-// measureNewMonth scores a new month using the models in past, ignoring the month's own reports.
-// The now argument holds each bank's features for that month. It returns the average precision
-// after each step in [stepNames], omitting "alerts" if o.AlertShare is 0.
+// measureNewMonth scores a new month, ignoring its own reports, and returns the average precision
+// after each step in [stepNames]. It omits the "alerts" step if o.AlertShare is 0. now[i] holds
+// bank i's features for the month, and past holds the trained models.
 func (o Options) measureNewMonth(t trial, now []*learn.Features, past learned) (ap []float64, err error) {
 	random := rand.New(rand.NewPCG(t.seed, 0))
 	seeded := func(sum, sensitivity int64) (int64, error) {

@@ -132,10 +132,9 @@ func (d *data) hasTargets() bool {
 	return slices.ContainsFunc(d.labels, func(own labels) bool { return own.unreported() > 0 })
 }
 
-// useFilingsAsTargets treats accounts labelled with a synonym of "reported", such as SAR
-// (suspicious activity report), as unreported launderers. Data sets that label their launderers
-// this way would otherwise have nothing to detect. Other labels that indicate laundering, such as
-// "mule", are treated likewise.
+// useFilingsAsTargets gives the evaluation something to detect in data that have no unreported
+// launderers. It treats an account as an unreported launderer if its label indicates laundering but
+// is not literally "reported". Examples are "mule" and "SAR" (suspicious activity report).
 func (d *data) useFilingsAsTargets(u *ui.UI) {
 	filings := make(map[string]int)
 	for bank, own := range d.labels {
@@ -159,9 +158,10 @@ func drawShare(random *rand.Rand, ids []string, share float64) []string {
 	return ids[:int(math.Round(share*float64(len(ids))))]
 }
 
-// drawReports randomly marks the fraction o.Reported of each bank's launderers as reported, with a
-// score of 1. It does nothing unless --reported was set explicitly. If d already has reports, it
-// only warns, since the initial scores may depend on them. dir names d's folder in messages.
+// drawReports marks a random fraction o.Reported of each bank's launderers as reported, and gives
+// them a score of 1. It does nothing unless --reported was set explicitly. If d already has
+// reports, the initial scores may depend on them, so drawReports only prints a warning. dir is d's
+// folder, for use in messages.
 func (o Options) drawReports(u *ui.UI, d *data, dir string) {
 	if !o.reportedGiven {
 		return
@@ -227,7 +227,7 @@ func readLabels(u *ui.UI, l *ledger.Ledger, source config.LabelSource) (own ledg
 	for _, id := range slices.Sorted(maps.Keys(own.ByID)) {
 		switch _, known := l.Index(id); {
 		case known:
-		case journal.Format.OutcomesOnly: // the outcome may belong to another month
+		case journal.Format.OutcomesOnly: // a file of outcomes may list accounts from other months
 			delete(own.ByID, id)
 		default:
 			return own, fmt.Errorf("%s: account %s is not in %s: fix the id, or remove the line",

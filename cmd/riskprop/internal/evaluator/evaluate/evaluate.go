@@ -50,7 +50,7 @@ type Options struct {
 	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
 	ui.Format
 
-	meanScore     float64 // mean to which scores are scaled in a multi-month evaluation
+	meanScore     float64 // target mean of the scaled scores in a multi-month evaluation
 	reportedGiven bool    // whether --reported was set explicitly
 }
 
@@ -231,7 +231,7 @@ func (o Options) measureNetworks(ctx context.Context, u *ui.UI, noModel error) (
 	})
 }
 
-// generate generates a network for the scenario, and exports it with payment dates and reported
+// generate returns a new network for the scenario, and its data with payment dates and reported
 // accounts.
 func (o Options) generate(size exampledata.Size) (*exampledata.Network, *data, error) {
 	world, err := o.world()
@@ -279,8 +279,8 @@ func (o Options) evaluateUserData(ctx context.Context, u *ui.UI) (*report, error
 }
 
 // measureNetwork measures each ranking method in [Options.rows] on d. It also scores d as a new
-// month, using models trained on the earlier data. Methods that need a model are omitted if noModel
-// is non-nil or training on d fails.
+// month, using models trained on the earlier data. It omits the methods that need a model if
+// training on d fails, or if noModel holds another network's training error.
 func (o Options) measureNetwork(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
 	t := newTrial(d, seed)
 	t.hubLimit = o.HubLimit

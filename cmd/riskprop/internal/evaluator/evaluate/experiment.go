@@ -90,8 +90,8 @@ func (o Options) measureWorlds(ctx context.Context, u *ui.UI) ([]qualities, erro
 	})
 }
 
-// measureGrid implements --grid for user-supplied data. It skips the variants that split the data
-// into several periods, and runs the others over the periods that d already has.
+// measureGrid implements --grid for user-supplied data. The data keep their own periods, so
+// variants with Periods > 1 are skipped.
 func (r *report) measureGrid(d *data) error {
 	e := &experiment{userPeriods: d.Periods()}
 	e.setData(d, 1)

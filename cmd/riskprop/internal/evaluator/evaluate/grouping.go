@@ -16,8 +16,8 @@ import (
 	"riskprop/party/plain"
 )
 
-// grouping holds the statistics for one way of grouping a method's alerts into cases. Figures uses
-// the keys from [groupFigures], and omits those that do not apply.
+// grouping holds the statistics for one way of grouping a method's alerts into cases. The Figures
+// map has an entry for each applicable statistic in [groupFigures].
 type grouping struct {
 	Method  string               `json:"method"`
 	Rule    string               `json:"rule"`
@@ -131,8 +131,8 @@ func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map
 	return o.groupBoth(ctx, cash, reported, n.Schemes(), size.Seed)
 }
 
-// groupBoth tallies the cases of both methods. The flow method starts from the scores in the data
-// set initial. The neighbourhood method uses models trained on the data set reported.
+// groupBoth tallies the cases of the flow and neighbourhood methods. The flow method starts from
+// the scores in the first data set. The neighbourhood method uses models trained on the second.
 func (o Options) groupBoth(
 	ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64,
 ) (map[string]tallies, error) {
@@ -186,11 +186,11 @@ func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[st
 	return sum, nil
 }
 
-// tallyAskList counts the counterparties that one bank's cases suggest asking other banks about,
-// and the launderers among them. Accounts at non-member banks have no labels and are assumed
-// honest.
+// tallyAskList counts the counterparties that one bank's cases recommend for enquiries to other
+// banks. It also counts the launderers among them. Accounts at non-member banks have no labels and
+// are assumed honest.
 func (d *data) tallyAskList(t *tally, cases []analysis.Case) {
-	listed := make(map[int]bool) // keyed by AskRank
+	listed := make(map[int]bool) // set of counterparties already counted, keyed by AskRank
 	for _, c := range cases {
 		for _, p := range c.Counterparties {
 			if p.AskRank > 0 && !listed[p.AskRank] {

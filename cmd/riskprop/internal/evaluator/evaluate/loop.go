@@ -24,15 +24,15 @@ type policy struct {
 	name     string
 	view     View // Initial, AloneIncome or Joint
 	unscaled bool // scores are not scaled to a common mean, and reported accounts keep a score of 1
-	visible  bool // other banks receive a score of 1 for reported accounts
+	visible  bool // a reported account's score of 1 is also sent to the other banks
 	rated    bool // the last bank uses random ratings instead of a model
 }
 
 // policies lists the policies to compare. The entries after jointPolicy run only with --sweep.
 //
-// No policy sets visible without unscaled, because it would have no effect. With scaling, an
-// account scores 1 only if it is reported for the month being scored, and those reports are not yet
-// known.
+// Setting visible has no effect unless unscaled is also set. When scores are scaled, an account
+// gets a score of 1 only if it was reported for the current month. The simulation scores each month
+// before those reports are known.
 var policies = []policy{
 	{name: localModel, view: Initial},
 	{name: "alone", view: AloneIncome},
@@ -144,8 +144,8 @@ func (d *draw) score(ctx context.Context, p policy, k, bank int, known [][]strin
 	return s, context.Cause(ctx)
 }
 
-// withRatings returns a copy of f whose scores are hashed from the account IDs, and so are
-// uninformative but stable across months.
+// withRatings returns a copy of f in which each score is derived from a hash of the account's ID.
+// The scores are thus uninformative but stable across months.
 func withRatings(f learn.Features) *learn.Features {
 	var ratings []float64
 	for _, a := range f.Ledger.Accounts {
@@ -175,8 +175,8 @@ func (p policy) rank(ledgers []*ledger.Ledger, alertShare float64) [][]float64 {
 	return values
 }
 
-// investigate examines up to capacity top-ranked accounts that have not been investigated before,
-// and reports those that launder in m.
+// investigate examines the top-ranked accounts that have not been investigated yet, up to capacity.
+// It reports the ones that launder money in month m.
 func (d *desk) investigate(m *month, bank int, ranking []string, capacity int) {
 	ranking = slices.DeleteFunc(ranking, func(id string) bool { return d.taken[id] })
 	var reports []string

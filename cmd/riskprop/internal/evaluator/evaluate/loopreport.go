@@ -16,13 +16,13 @@ import (
 	"riskprop/party/ledger"
 )
 
-// loopReport is the result of a multi-month evaluation. Its statistics are averaged over the
-// simulations (see [draw]), and exclude the first month, which is only used for training.
+// loopReport is the result of a multi-month evaluation. Its statistics are averages over several
+// simulations, called draws. They exclude the first month, which is only used for training.
 type loopReport struct {
 	Data           string    `json:"data,omitempty"`
 	Seeds          int       `json:"seeds"`
 	Seed           uint64    `json:"seed"`
-	MeanScore      float64   `json:"mean_score"` // 0 means scores are not scaled
+	MeanScore      float64   `json:"mean_score"` // target mean of the scaled scores; 0 disables scaling
 	HubLimit       uint32    `json:"hub_limit,omitempty"`
 	Months         int       `json:"months"`
 	Accounts       int       `json:"accounts"` // number of accounts in the first month
@@ -85,8 +85,8 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 	return u.Report(r)
 }
 
-// addPopulation records d's numbers of months, accounts and banks, and adds its laundering rate and
-// launderer count to r's totals.
+// addPopulation records how many months, accounts and banks d has. It also adds d's laundering rate
+// and launderer count to r's totals.
 func (r *loopReport) addPopulation(d *draw) {
 	r.Months, r.Accounts = len(d.months), d.months[0].Accounts()
 	r.banks = d.months[0].Banks()

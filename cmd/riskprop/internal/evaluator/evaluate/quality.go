@@ -70,7 +70,7 @@ func mean(all []Quality) Quality {
 // unless the estimated quantity is a count.
 type Estimate struct {
 	Mean float64 `json:"mean"`
-	Plus float64 `json:"plus_minus,omitempty"` // 0 for a single sample
+	Plus float64 `json:"plus_minus,omitempty"` // half-width of the interval; 0 for a single sample
 }
 
 // samplesOf calls figure on each network and returns the values for which figure also returns true.

@@ -18,8 +18,7 @@ const maxDiscovered = 15
 
 // addDiscovered adds the cluster's other servers to a configuration that lists only one, so that a
 // party can start even while the listed server is down. A server is added if the operator can
-// connect to it with the same TLS settings. If a cluster has no such server, addDiscovered prints a
-// warning.
+// connect to it with the same TLS settings. If none can be added, addDiscovered prints a warning.
 func (o *operator) addDiscovered(ctx context.Context, u *ui.UI) {
 	if len(o.party.Servers) > 1 || !jet.InCluster(o.connection) {
 		return
@@ -70,8 +69,8 @@ func (o *operator) advertised() (addresses []string) {
 			continue
 		}
 		address.Scheme = configured.Scheme
-		// A server that listens on all interfaces does not advertise its loopback address, so
-		// substitute the configured loopback host for this machine's other addresses.
+		// A server that listens on all interfaces does not advertise its loopback address. If it
+		// runs on this machine, reach it through the configured loopback host.
 		if onLoopback && isOwnAddress(net.ParseIP(address.Hostname())) {
 			address.Host = net.JoinHostPort(configured.Hostname(), address.Port())
 		}

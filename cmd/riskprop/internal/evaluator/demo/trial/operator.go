@@ -17,8 +17,8 @@ import (
 	"riskprop/party/config"
 )
 
-// serverTimeout limits the wait for a server that is starting, and the cleanup after a failed
-// setup.
+// serverTimeout is how long to wait for a server to start. It also limits the cleanup after a
+// failed setup.
 const serverTimeout = 5 * time.Second
 
 // standardInbox is the inbox prefix that NATS clients use by default.

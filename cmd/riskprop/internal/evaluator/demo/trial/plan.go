@@ -36,8 +36,8 @@ type plan struct {
 	consortium *config.Consortium
 }
 
-// plan validates the flags and data, and builds every file except config.yaml in memory. ca is the
-// path of the servers' CA file, if any. The caller must wipe the result.
+// plan validates the flags and data, and prepares all files except config.yaml without writing
+// them. ca is the path of the servers' CA file, if any. The caller must wipe the result.
 func (t Trial) plan(ca string) (*plan, error) {
 	data, err := readData(t.Data, t.Parameters.Rules())
 	if err != nil {

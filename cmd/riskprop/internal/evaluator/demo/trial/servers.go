@@ -21,8 +21,8 @@ func (s Servers) Given() bool {
 	return s.Server != nil || s.CA != "" || s.AllowNonTLS || s.InboxPrefix != ""
 }
 
-// operatorConfig builds the operator's configuration for the named log from the flags and the nats
-// CLI's settings. InboxPrefix stays empty if neither sets it.
+// operatorConfig builds the operator's configuration for the named log. It uses the flags and the
+// nats CLI's settings, and applies no default for InboxPrefix.
 func (s Servers) operatorConfig(u *ui.UI, log string) (*config.Party, error) {
 	env, err := config.ReadEnvironment()
 	if err != nil {

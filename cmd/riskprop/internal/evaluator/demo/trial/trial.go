@@ -1,5 +1,5 @@
-// Package trial sets up a trial consortium on any NATS server, and deletes its log afterwards.
-// Trial parties use the same files and commands as real ones.
+// Package trial sets up a trial consortium on an existing NATS server, and deletes its log
+// afterwards. Trial parties use the same files and commands as real ones.
 package trial
 
 import (
@@ -35,7 +35,7 @@ type Trial struct {
 	Dir        string // output folder; must be new or empty
 	Data       string // folder with one subfolder per bank; "" generates a month of data
 	Parameters config.Parameters
-	HubLimit   uint32 // written to each bank's configuration, regardless of the method
+	HubLimit   uint32 // value of hub_limit in each bank's configuration, regardless of the method
 	Servers    Servers
 }
 
@@ -106,8 +106,8 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	}
 	err := o.createLog(ctx, u, log)
 	if err == nil {
-		// Discover the other servers only now: once the log exists, even a newly started cluster
-		// has formed.
+		// A newly started cluster has formed by the time the log exists, so its other servers can
+		// now be discovered.
 		o.addDiscovered(ctx, u)
 		err = cmp.Or(context.Cause(ctx), disk.Output{Dir: t.Dir, Private: true}.Write(t.configs(p, o.party)...))
 	}
@@ -118,7 +118,9 @@ func (t Trial) create(ctx context.Context, u *ui.UI, p *plan, o *operator) error
 	defer cancel()
 	_, deleteErr := jet.DeleteTrial(cleanup, o.connection, log, sessionName)
 	mayBeLeft := errors.Is(deleteErr, context.DeadlineExceeded) || errors.Is(deleteErr, jet.ErrDenied)
-	if mayBeLeft && !errors.Is(err, jet.ErrLimit) { // the account's limits are checked before any stream is created
+	// ErrLimit needs no warning, because the account's limits are checked before streams are
+	// created.
+	if mayBeLeft && !errors.Is(err, jet.ErrLimit) {
 		u.Warn("empty streams may remain: remove them with riskprop demo --teardown %s", log.Name)
 	}
 	return errors.Join(err, p.removeFolders(t.Dir, statErr != nil))
@@ -173,7 +175,7 @@ func (t Trial) printNextSteps(u *ui.UI, p *plan, r report, o *operator) {
 	if login := o.credentials.Source; login != "" {
 		u.Say("The folders contain no NATS credentials, so each terminal needs %s too.", login)
 	}
-	// The error was already checked when connecting.
+	// Ignore the error, because connectWithoutFolder has already validated the certificate.
 	if certificate, _ := o.party.ClientCertificate(); certificate != nil {
 		u.Say("The folders contain no client certificate, so each terminal needs NATS_CERT and NATS_KEY, " +
 			"or the context.")
@@ -183,7 +185,7 @@ func (t Trial) printNextSteps(u *ui.UI, p *plan, r report, o *operator) {
 		u.Say("If you also kill servers, keep this running so that the log recovers faster:")
 		u.Say("  riskprop log watch -c %s", folder(operatorName))
 	}
-	example := r.Members[1] // in the generated data, bob's first cases show the gain from the joint run
+	example := r.Members[1] // with generated data this is bob, whose top cases show the joint run's benefit
 	u.Say("\nThen open a bank's report, such as %s, and verify the run or see its rounds:",
 		filepath.Join(r.Folders[example], "scores", sessionName, "report.html"))
 	u.Say("  riskprop audit -c %s", folder(auditorName))
