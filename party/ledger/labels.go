@@ -12,9 +12,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Reported is the label of an account that its bank has already reported as suspicious. The
-// account's initial score may reflect the report, so a high rank does not show that the ranking
-// works.
+// Reported is the label of an account that its bank has already reported as suspicious. The report
+// may have raised the account's initial score, so ranking it highly does not count as detecting it.
 const Reported = "reported"
 
 // Cleared is the outcome of an investigation that found nothing.
@@ -47,19 +46,19 @@ type Labels struct {
 	Dates map[string]Date
 	NoDay map[string]bool // whether the date gives only a month; see [Event.NoDay]
 
-	// Reports holds one date for each month for which an account was reported, regardless of its
-	// current status. An undated report has date 0.
+	// Reports holds the dates of each account's reports, at most one per month, regardless of the
+	// account's current status. Withdrawn reports are omitted. An undated report has date 0.
 	Reports map[string][]Date
 
-	// History lists each account's clearances and, for each month, its earliest report that has not
-	// been withdrawn. It is keyed by [NormalizeID]. Outcomes are in file order, unless the file is
-	// an export from a case management system.
+	// History lists each account's clearances and reports, keyed by [NormalizeID]. It omits
+	// withdrawn reports and keeps the earliest remaining report of each month. Outcomes are in file
+	// order, unless the file was exported from a case management system.
 	History map[string][]Outcome
 
 	// labelled counts the accounts with a label or outcome; found counts how many of them are in
 	// the ledger.
 	labelled, found int
-	unknownAccounts []unknownAccount // labelled accounts not in the ledger, unless dated in another month
+	unknownAccounts []unknownAccount // missing accounts that Journal.Strangers warns about
 }
 
 // unknownAccount is a labelled account that is missing from the ledger.
@@ -78,8 +77,8 @@ type Outcome struct {
 func (o Outcome) Month() string { return month(o.Date / 100).name() }
 
 // ReadLabels is like [ParseLabels], but spells each IBAN as the ledger does and also returns
-// diagnostics. Both functions keep synonyms of "reported", such as SAR, verbatim, whereas
-// [Journal.Labels] replaces them with [Reported] in ByID.
+// diagnostics. Unlike [Journal.Labels], neither function replaces synonyms such as SAR with
+// [Reported].
 func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	j := ReadJournal(f, JournalFormat{})
 	for _, word := range slices.Sorted(maps.Keys(j.words[Reported])) {
@@ -197,9 +196,8 @@ func (j *Journal) buildLabels(l *Ledger, spell func(id string) string, keep func
 	return labels
 }
 
-// describeConflicts adds warnings about accounts that were both reported and cleared, where the
-// clearance withdraws or contradicts the report. Withdrawals are listed first, in reverse line
-// order.
+// describeConflicts adds warnings about clearances that withdraw or contradict a report.
+// Withdrawals are listed first, in reverse line order.
 func (j *Journal) describeConflicts(labels *Labels, all caseHistory) {
 	slices.SortFunc(all.withdrawals, func(a, b conflict) int { return b.clearing.Line - a.clearing.Line })
 	withdrawn := firstFew(j, all.withdrawals, shownWithdrawals, "earlier withdrawals", func(c conflict) string {
@@ -288,8 +286,8 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 		"use the account ids from the payments, not customer or case numbers", labels.labelled, j.Name)}
 }
 
-// Strangers returns warnings about labelled accounts that are missing from l. An account is not
-// named if its label is dated outside the month that l covers.
+// Strangers returns warnings about labelled accounts that are missing from l. The warnings do not
+// list accounts whose labels are dated outside l's month.
 func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 	warnings, _ := j.strangers(l, labels)
 	return warnings
@@ -313,8 +311,8 @@ func (j *Journal) strangers(l *Ledger, labels Labels) (warnings, redacted []stri
 	return slices.Concat(wrong, warnings), slices.Concat(wrong, redacted)
 }
 
-// Doubts returns the warnings from [Journal.Strangers], plus warnings about label dates that are
-// later than both l's month and the current date, now (YYYY-MM-DD). The notices result holds the
+// Doubts returns the warnings from [Journal.Strangers], plus warnings about labels dated after both
+// today and l's month. The now argument is today's date (YYYY-MM-DD). The notices result holds the
 // same warnings without account ids, so that saved reports do not name an account in months after
 // it was closed.
 func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notices []string) {
@@ -333,7 +331,8 @@ func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notice
 	return append(warnings, lines...), append(notices, lines...)
 }
 
-// Limits on the number of warnings of one kind.
+// shown limits the number of warnings of one kind. Warnings about withdrawn reports use
+// shownWithdrawals instead.
 const shown, shownWithdrawals = 5, 10_000
 
 // firstFew returns a warning for each of the first limit findings, followed by a count of the rest.

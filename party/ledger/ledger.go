@@ -121,8 +121,8 @@ type Edge struct {
 	Source, Destination Endpoint
 	Amount              fixed.Amount
 	// LeftOut marks an edge as excluded from scoring. [Read] sets it if [Rules.MinAmount] excludes
-	// the edge, or if [Rules.LeaveOut] excludes any of its transactions (with [Rules.Reconcile],
-	// all of them).
+	// the edge or [Rules.LeaveOut] excludes all of its transactions. Without [Rules.Reconcile], one
+	// excluded transaction is enough.
 	LeftOut bool
 }
 
@@ -145,7 +145,7 @@ type Ledger struct {
 
 	Payments *Payments // individual payments; nil unless Rules.Itemize is set; not part of the digest
 
-	learnable bool // whether Payments can be reused for training; see TakePayments
+	learnable bool // whether TakePayments may return Payments
 
 	graph *graph // replaces Edges and Margin in a compact ledger
 

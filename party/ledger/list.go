@@ -96,8 +96,8 @@ func (p *paymentList) parsePayment(t *Table, w *row) (err error) {
 	if w.form == withdrawal && !source.scored {
 		return nil
 	}
-	// For a report, do not register a payer that the ledger skipped: that could change the letter
-	// case of an id that the ledger uses. See mergeTwin.
+	// For a report, leave out an unscored payer that the ledger skipped. Giving it an account
+	// number could change the letter case of an id in the ledger; see mergeTwin.
 	if source.scored || !p.forReport {
 		w.source = source
 	}

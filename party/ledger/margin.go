@@ -77,8 +77,8 @@ func (r *reader) parseMargin(t *Table, w *row) (err error) {
 	case w.destination.own && !w.destination.scored && rules.Neighbourhood: // the account has no score to send
 		return nil
 	}
-	// The actual amount is needed only to enforce MinAmount. Without that check, paying one cent
-	// just outside the period would be enough to make this bank send an account's score.
+	// The actual amount is needed only to enforce MinAmount. If margin rows were exempt, a one-cent
+	// payment just outside the period could make this bank send an account's score.
 	w.form = transfer
 	switch {
 	case slices.Contains(rules.LeaveOut, t.Text(kind)):

@@ -80,8 +80,8 @@ func (l *Ledger) SharedOf(periods, from, to int) iter.Seq2[int, Edge] {
 	}
 }
 
-// Summarize builds a Matching from the status of each entry, adding to the counts in peers. The
-// caller must already have counted the edges that only the peer lists, in OnlyThere and LeftOut.
+// Summarize builds a Matching from each entry's status and updates the counts in peers. It cannot
+// see edges that only a peer lists, so the caller must first count those in OnlyThere and LeftOut.
 func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matching {
 	places := make(map[string]int)
 	for i, p := range peers {

@@ -15,7 +15,7 @@ import (
 // name in columns[:required], and must not repeat any name in columns.
 type opener func(f Input, columns []string, required int) (*Table, error)
 
-// open is the opener that accepts every file format in docs/formats.md.
+// open is the lenient opener. It accepts delimited text as described in docs/formats.md.
 func open(f Input, columns []string, required int) (*Table, error) {
 	return openEncoded(f, columns, required, "")
 }
@@ -25,8 +25,9 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 	name, source := f.Open()
 	start := startOf(f, 1<<16)
 	r, err := tabular.NewReader(name, source, tabular.Options{IsHeader: isHeader, Canonical: true, Encoding: encoding})
-	// CheckFormat can mistake a title line for markup, so a valid header overrides its error. The
-	// exception is a file with NUL bytes, because an archive can also contain a readable header.
+	// CheckFormat can mistake a table's title line for another file format, so ignore its error if
+	// the header is valid. Keep the error if there are NUL bytes, because an archive can also
+	// contain a readable header.
 	formatErr := tabular.CheckFormat(start)
 	if formatErr != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(start, 0) >= 0) {
 		return nil, fmt.Errorf("%s: %w", name, formatErr)

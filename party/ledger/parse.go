@@ -57,13 +57,13 @@ type row struct {
 
 // side is the source or destination of a row.
 type side struct {
-	bank        *bank  // nil if the id is a placeholder such as N/A, or if the side was not parsed
+	bank        *bank  // the account's bank; nil for an unparsed side or a placeholder id such as N/A
 	id          string // account id; empty if unneeded or invalid
 	number      uint32 // index in reader.endpoints; 0 for a new account until reader.admit runs
-	own, scored bool   // own: the account is at this bank; scored: it also has a score
+	own, scored bool   // whether the account is at this bank, and whether it also has a score
 	member      bool   // the account's bank is a member
 	placeholder bool
-	badID       bool // the id is invalid, but tolerated: it is at a non-member bank and only reports use it
+	badID       bool // an invalid id at a non-member bank was tolerated, since only reports use it
 }
 
 // openTransactions opens a transactions file or margin file.

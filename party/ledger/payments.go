@@ -41,7 +41,7 @@ type Payments struct {
 	List      []Payment      // payments in file order
 	Endpoints []Endpoint     // indexed by account number
 	Kinds     []string       // kind names; index 0 is "", also used for kinds beyond maxKinds
-	Currency  string         // empty if there is no currency column
+	Currency  string         // currency of all amounts; empty if there is no currency column
 	In, Out   []fixed.Amount // totals received (including own funds) and paid, indexed like Ledger.Accounts
 	Warnings  []string       // warnings about skipped payments, days, counts and dates
 }
@@ -64,10 +64,10 @@ func (f Files) Payments(bank string) (*Payments, error) {
 	return r.list.finish(final), nil
 }
 
-// TakePayments removes l.Payments from l and returns it, with the same rows and account order as
-// [Files.Payments] would give. If they might differ, it returns nil and the caller must reread the
-// files. l must have been read with [Rules.Itemize] from files in the format that riskprop prepare
-// writes. TakePayments is exported for riskprop's own commands.
+// TakePayments returns l.Payments and sets that field to nil. The rows and account order match
+// those of [Files.Payments]. If TakePayments cannot guarantee this, it returns nil and the caller
+// must reread the files. l must have been read with [Rules.Itemize] from files in the format that
+// riskprop prepare writes. TakePayments is exported for riskprop's own commands.
 func (l *Ledger) TakePayments() *Payments {
 	p := l.Payments
 	l.Payments = nil
@@ -113,15 +113,16 @@ func (l *Ledger) Itemized() *Payments {
 	return p
 }
 
-// grow extends In and Out to cover the accounts read so far, which a reader numbers from 1.
+// grow extends In and Out to cover the accounts read so far. The extra element is needed because a
+// reader numbers accounts from 1.
 func (p *Payments) grow() {
 	missing := len(p.Ledger.Accounts) + 1 - len(p.In)
 	p.In = append(p.In, make([]fixed.Amount, missing)...)
 	p.Out = append(p.Out, make([]fixed.Amount, missing)...)
 }
 
-// An amount below exactAmount, counted in ten-thousandths of a currency unit, fits in 50 bits. It
-// can therefore be recovered exactly from a float64.
+// Amounts below exactAmount can be recovered exactly from a float64, because they fit in 50 bits
+// when counted in ten-thousandths of a currency unit.
 const exactAmount = 1e11
 
 // append adds row to List with the given amount. An amount of exactAmount or more may lose

@@ -80,15 +80,15 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 }
 
 // reader reads a bank's files. Each transaction row is parsed (parse.go), has its accounts numbered
-// (admit), and is passed to the sinks (edges.go, list.go). Only parsing runs concurrently
-// (batch.go).
+// (admit), and is passed to the sinks (edges.go, list.go). Of these steps, only parsing runs
+// concurrently (batch.go).
 type reader struct {
 	ledger    *Ledger
 	names     []string            // names of the member banks
 	members   map[string][]string // member names, keyed by tabular.Fold(name)
 	banks     map[string]*bank    // banks seen so far, by name
 	endpoints []Endpoint          // by account number: the zero Endpoint, scored accounts, then all others
-	inMargin  bool                // set while reading the margin file, which must not respell known ids
+	inMargin  bool                // the margin file is being read, so known ids must keep their spelling
 	batch     int                 // size in bytes of the first batch of rows parsed in parallel
 
 	sinks      []sink
@@ -208,7 +208,7 @@ func (r *reader) readAccounts(f Input, open opener) error {
 
 // accountRow is a parsed row of the accounts file.
 type accountRow struct {
-	id          string // empty if the id is invalid or a placeholder
+	id          string // account id; empty if invalid or a placeholder
 	placeholder bool
 	scores      Account
 	err         error // error from parsing the id or scores

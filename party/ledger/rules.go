@@ -26,7 +26,7 @@ type Rules struct {
 	// Neighbourhood selects the neighbourhood method: scores propagate in both directions along
 	// edges, and own funds and money from non-members are ignored. See [Ledger.Arcs].
 	Neighbourhood bool
-	MinAmount     fixed.Amount // edges between two accounts are excluded below this amount
+	MinAmount     fixed.Amount // an edge between two accounts is excluded if its amount is below MinAmount
 
 	// Itemize retains the individual payments for reports; see [Ledger.Itemized]. It does not
 	// affect scores and may differ between members.
@@ -34,9 +34,9 @@ type Rules struct {
 	// Compact selects a compact, read-only ledger, whose Edges and Margin fields are nil; see the
 	// package documentation. The setting may differ between members.
 	Compact bool
-	// Absent lists the members that are not taking part this month. Their names are never flagged
-	// as misspellings of another member's name. They are treated as non-members whether listed here
-	// or not, so Absent does not affect scores.
+	// Absent lists the members that are not taking part this month, so that their names are not
+	// flagged as misspellings of other members' names. The list does not affect scores, because a
+	// bank that is not taking part counts as a non-member anyway.
 	Absent []string
 
 	// HubLimit is the number of counterparties above which an account's neighbourhood risk is

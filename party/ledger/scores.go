@@ -31,7 +31,7 @@ type Basis string
 // Values of the basis column.
 const (
 	BasisJoint    Basis = "joint"
-	BasisAlone    Basis = "alone" // see Score.Local
+	BasisAlone    Basis = "alone" // computed from this bank's data alone; see Score.Local
 	BasisWithheld Basis = "withheld"
 )
 
@@ -65,7 +65,7 @@ func scoreColumns() []string {
 // basis column if any score is Local. Numbers have 12 decimals, and withheld values are empty. It
 // does not modify scores.
 func FormatScores(scores []Score) []byte {
-	end := scoreBasis // the columns in [scoreG, end) are omitted
+	end := scoreBasis // end of the range of omitted columns, which starts at scoreG
 	if slices.ContainsFunc(scores, Score.hasG) {
 		end = scoreG
 	} else if !slices.ContainsFunc(scores, func(s Score) bool { return s.Local }) {
@@ -102,9 +102,10 @@ func (s Score) Row() []string {
 }
 
 // ParseScores parses the output of [FormatScores], or any CSV file with the same columns, and
-// returns the scores sorted by id. Ids and scores are validated as in an accounts file. The g
-// column is ignored unless there is also a basis column. In a file without g, a column named basis
-// may hold unrelated data, so values other than "alone" are ignored.
+// returns the scores sorted by id. Ids and scores are validated as in an accounts file.
+//
+// Without a basis column, the g column is ignored. Without a g column, basis may hold unrelated
+// data, so only the value "alone" is recognized.
 func ParseScores(f File) ([]Score, error) {
 	var scores []Score
 	err := EachScore(f, func(_ int, s Score) error {

@@ -62,7 +62,7 @@ func (l *Ledger) restore(f Files, formerNames []string) {
 }
 
 // dropUnused removes the endpoints in g.others that no edge or margin entry refers to, and
-// renumbers the rest. The nobody argument is the number of the zero Endpoint, which is kept.
+// renumbers the rest. It keeps the zero Endpoint, whose number is passed as the argument.
 func (g *graph) dropUnused(nobody uint32) {
 	numbers := append(identity(int(nobody)+1), make([]uint32, len(g.others.offsets)-2)...)
 	for _, pair := range g.pairs {

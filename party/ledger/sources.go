@@ -23,7 +23,8 @@ type hop struct {
 }
 
 // Sources returns the foreign accounts that l's scores depend on, considering only the given edges.
-// [Sources.Payers] is capped at limit. With [Rules.Neighbourhood], payees also count as payers.
+// [Sources.Payers] counts at most limit payers per account. With [Rules.Neighbourhood], scores flow
+// both ways, so it also counts payees.
 func (l *Ledger) Sources(edges iter.Seq[Edge], limit int) *Sources {
 	c := (&Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts, Edges: slices.Collect(edges)}).Compact()
 	return c.MatchedSources(c.Unmatched(), limit)
@@ -45,7 +46,7 @@ func (l *Ledger) MatchedSources(m Matching, limit int) *Sources {
 // hops yields a hop for each direction in which an edge carries a score to one of this bank's
 // accounts. l must be compact. If agreedOnly is set, only edges with status Agreed are used.
 func (l *Ledger) hops(m Matching, agreedOnly bool) iter.Seq[hop] {
-	own := uint32(len(l.Accounts)) // count of this bank's accounts, and also the zero Endpoint's number
+	own := uint32(len(l.Accounts)) // the zero Endpoint's number; this bank's accounts have lower numbers
 	return func(yield func(hop) bool) {
 		for i := range l.Len() {
 			k := l.graph.link(i)
@@ -84,11 +85,15 @@ func (s *Sources) Few(account, minSources int) bool {
 // created with.
 func (s *Sources) Payers(account int) int { return len(s.payers.of[account]) }
 
-// Withheld reports, for each account, whether min_sources suppresses its score. A score is
-// suppressed if [Sources.Few] is true. It is also suppressed if it depends on foreign accounts,
-// directly or through this bank's other accounts, but fewer than minSources of them reach it along
-// Agreed edges. Nothing is suppressed if minSources is below 2. minSources must not exceed the
-// limit s was created with.
+// Withheld reports, for each account, whether min_sources suppresses its score. This happens in two
+// cases:
+//
+//   - [Sources.Few] is true.
+//   - The score depends on foreign accounts, but fewer than minSources of them contribute along
+//     Agreed edges. This includes contributions through this bank's other accounts.
+//
+// Nothing is suppressed if minSources is below 2. minSources must not exceed the limit s was
+// created with.
 func (s *Sources) Withheld(minSources, periods, iterations int) []bool {
 	withheld := make([]bool, s.accounts)
 	if minSources < 2 {

@@ -58,8 +58,8 @@ func (s *strictText) next(t *Table) error {
 	return err
 }
 
-// review warns if a multi-line row has a field with enough delimiters to be a row itself. It stops
-// reading at the first error, since the file is then reread leniently.
+// review warns if a quoted field seems to contain whole rows. It returns false after the first
+// error, since the file is then reread leniently.
 func (s *strictText) review(t *Table, problems int) bool {
 	for _, field := range t.Row {
 		if t.multiline && strings.Count(field, string(t.Comma)) >= len(t.Row)-1 {
@@ -94,9 +94,9 @@ func (s *strictText) Skip(lines, size int) {
 	s.skipped += lines
 }
 
-// nextRecord returns the next CSV record. It guards against huge records, because encoding/csv
-// needs about 100 bytes per field. A record longer than tabular.MaxRow bytes that fails
-// hasValidFieldCount is returned as an empty line if it is blank, and rejected otherwise.
+// nextRecord returns the next CSV record. Because encoding/csv needs about 100 bytes per field, a
+// record longer than tabular.MaxRow bytes must pass hasValidFieldCount. If it does not, nextRecord
+// returns an error, or an empty line if the record is blank.
 func (s *strictText) nextRecord() ([]byte, error) {
 	record, err := s.joinLines()
 	if len(record) > tabular.MaxRow && !s.hasValidFieldCount(record) {
@@ -134,8 +134,8 @@ func (s *strictText) joinLines() (record []byte, err error) {
 }
 
 // endsInStrayQuote reports whether the last quote in line comes after other text in its field.
-// encoding/csv rejects such a quote regardless of what follows. A quote must still be open at the
-// end of line.
+// encoding/csv rejects such a quote regardless of what follows. The caller must ensure that line
+// ends inside quotes.
 func (s *strictText) endsInStrayQuote(line []byte) bool {
 	before := line[:max(0, bytes.LastIndexByte(line, '"'))]
 	field := bytes.TrimSpace(before[bytes.LastIndexByte(before, s.comma)+1:])
@@ -165,7 +165,8 @@ func cutApostrophe(text string) string {
 }
 
 // ambiguousAmount reports whether t is strict CSV and text is an amount such as 9.000, which is
-// read as 9 but might mean 9000. In a comma-separated file, the amount must also end in 0.
+// read as 9 but might mean 9000. In a comma-separated file, only amounts ending in 0 are considered
+// ambiguous.
 func (t *Table) ambiguousAmount(text string) bool {
 	hasThreeDecimals := len(text) > 4 && text[len(text)-4] == '.'
 	if t.isStrict() && hasThreeDecimals && (t.Comma != ',' || strings.HasSuffix(text, "0")) {

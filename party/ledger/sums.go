@@ -41,8 +41,8 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 		if row == previous && row.source != 0 { // source 0 is any non-member payer, so equal rows may not be duplicates
 			repeated++
 		}
-		// Excluded rows sort after the included rows of the same edge. With Reconcile, they are
-		// dropped unless the edge has no included row.
+		// Within an edge, included rows sort first. With Reconcile, an excluded row is dropped if
+		// the edge has an included row.
 		if sum := &sums[len(sums)-1]; !r.Reconcile || sum.leftOut == row.leftOut {
 			sum.amount, sum.leftOut = sum.amount.Add(row.amount), row.leftOut
 		}
@@ -75,9 +75,9 @@ func (r *reader) finish() *Ledger {
 	return l
 }
 
-// sortEndpoints returns the reader's account numbers twice: first ordered by bank and id, then in
-// the order described at [Ledger.Numbers]. It rearranges r.endpoints into the second order, so no
-// more rows can be read afterwards.
+// sortEndpoints returns two orderings of the reader's account numbers. sorted is ordered by bank
+// and id, and final follows [Ledger.Numbers]. r.endpoints is rearranged to match final, so no more
+// rows can be read afterwards.
 func (r *reader) sortEndpoints() (sorted, final []uint32) {
 	r.banks = nil // free the per-bank id tables
 	sorted = identity(len(r.endpoints))

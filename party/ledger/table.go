@@ -27,7 +27,7 @@ type Table struct {
 	// The remaining fields are used only by tables that this package opens (see opener). Such
 	// tables read their rows through the text field.
 	text                 rowSource
-	reader               *tabular.Reader // used instead of Rows; nil for strict CSV
+	reader               *tabular.Reader // lenient parser that replaces Rows; nil for strict CSV
 	size, estimatedLines int64           // file size in bytes, and estimated line count
 	line, idLine         int             // starting lines of the current row and of its id field
 	rowWarnings          []rowWarning

@@ -9,16 +9,16 @@ type rowSource interface {
 	// review is called after each row with the error count so far, and reports whether to continue.
 	review(t *Table, problems int) bool
 
-	// fork prepares t, a copy of the table, for parsing lines in another goroutine while the
-	// original is idle. The returned function parses one line and, if it is a complete row, calls
-	// the use callback. It returns false if the original must parse the line again, for example
-	// because the line determines the file's decimal mark.
+	// fork prepares t, a copy of the table, for use in another goroutine while the original table
+	// is idle. It returns a function that parses one line and calls use if the line is a complete
+	// row. That function returns false if the original table must reparse the line, for example to
+	// detect the file's decimal mark.
 	fork(t *Table, use func()) func(line string) bool
 	Unread() (*tabular.Lines, int) // remaining input and its first line number; see [tabular.Reader.Unread]
 	Skip(lines, size int)
 }
 
-// anyText is the lenient rowSource, which accepts every format in docs/formats.md.
+// anyText is the lenient rowSource. It accepts delimited text as described in docs/formats.md.
 type anyText struct{ *tabular.Reader }
 
 func (a anyText) next(t *Table) error {
