@@ -13,9 +13,8 @@ const (
 	// per edge, measured by varying --transactions with --key-bits 256. accountBytes is the
 	// remaining cost per account.
 	rowBytes, accountBytes = 115, 250
-	// These apply when memory peaks in a score round. flowBytes is the cost per edge, and
-	// gcOverhead adds 10% to the ciphertexts' memory for uncollected garbage. Check both with
-	// --key-bits 2048.
+	// flowBytes is the cost per edge when memory peaks in a score round. gcOverhead adds 10% to the
+	// ciphertexts' memory in that round for uncollected garbage. Check both with --key-bits 2048.
 	flowBytes, gcOverhead = 25, 1.1
 )
 
@@ -25,7 +24,7 @@ const (
 	ReadAhead  = 1 << 30        // maximum bytes prefetched while computing a round
 	LeastAhead = 16 * 512 << 10 // minimum message size for prefetching
 	// Hidden is the maximum fraction of a download that overlaps with the upload. It is 2 - 2/x,
-	// where x is the x-ahead metric of BenchmarkLink in package node.
+	// where x is the read-ahead speedup ("x-ahead") reported by BenchmarkLink in package node.
 	Hidden = 2. / 3
 	// RoundTrips is the number of network round trips per protocol round: one each to write the
 	// last part, to write the head, and to start reading.
@@ -69,10 +68,11 @@ func Month(accounts, payments int) int64 {
 func Server(accounts int) int64 { return int64(accounts) * (64 << 20) }
 
 // Speed holds the CPU cost of propagation with a 2048-bit key, in milliseconds per account, per
-// update of one score, and per edge summed in an update. The values are rough: they are fitted to
-// bench runs with varying --iterations and --transactions, and scaled by operation counts for the
-// ifma and portable backends. Only the check command uses them, since it runs no session that it
-// could time.
+// score update, and per edge summed in an update. The check command uses these estimates because it
+// has no session to time.
+//
+// The values are rough fits to bench runs with varying --iterations and --transactions. For the
+// ifma and portable backends, they are scaled by operation counts.
 type Speed struct{ Account, Update, Edge float64 }
 
 // SpeedOf returns the speed of the named arithmetic backend of package modular.

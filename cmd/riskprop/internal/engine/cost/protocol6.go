@@ -29,8 +29,8 @@ func Key(m schema.KeygenManifest, n int) (mean, high int) {
 	}
 	sieve := 2 * n * int(m.Threshold) * len(form.M.Bytes())
 	candidate := sieve + (3*n+3)*form.FieldWidth()
-	// Candidate moduli are tested in batches. On average, half of the last batch is wasted, plus
-	// one batch prepared in advance.
+	// Candidate moduli are tested in batches. On average, 1.5 batches are wasted: half of the last
+	// one, and another that was prepared in advance.
 	spare := 3 * int(m.Batch) / 2
 	// Candidates succeed independently, so the 99th percentile of the number tried is ln(100) ≈ 4.6
 	// times the mean.

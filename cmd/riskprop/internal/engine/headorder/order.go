@@ -30,8 +30,7 @@ type Order struct {
 	// cannot supply these names, since a roster may include members that joined after the session.
 	members map[string][]string
 
-	// proposals holds, for each proposal and sender, the index in heads at which the sender first
-	// made that proposal.
+	// proposals[p][sender] is the index of the head in which sender first proposed p.
 	proposals map[proposal]map[string]int
 	absent    map[string][]string // excluded members by session; set by excludeAbsent
 }
@@ -46,7 +45,7 @@ type head struct {
 	subject  string
 	sender   string
 	previous int     // index of the sender's previous head, or -1
-	id       roundID // zero if no roster verifies the head
+	id       roundID // the head's round; zero if no roster verifies the head
 }
 
 // round holds the heads, votes and aborts of one round. Heads are identified by their index in

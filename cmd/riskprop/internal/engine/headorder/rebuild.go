@@ -57,7 +57,7 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 	for i := range heads {
 		place(i)
 	}
-	if len(kept) < len(common) { // refilling the common stream gave the heads later timestamps
+	if len(kept) < len(common) { // undo the later timestamps that heads got when copied back into common
 		backdate(rebuilt, stored)
 	}
 	return makeMonotonic(rebuilt)

@@ -27,9 +27,9 @@ func (o *Order) propose(sender string, e *schema.MonthEvent) {
 	}
 }
 
-// excludeAbsent finds attempts that a majority began without some members. An excluded bank can
-// still write heads and so appear in o.members; excludeAbsent removes it and lists it in o.absent.
-// The result maps each such attempt's first round to the proposal heads that must precede it.
+// excludeAbsent finds attempts that a majority began without some members. It returns a map from
+// each such attempt's first round to the proposal heads that must precede that round. It also moves
+// excluded banks from o.members to o.absent, since they may still have written heads.
 func (o *Order) excludeAbsent() map[roundID][]int {
 	before := make(map[roundID][]int)
 	o.absent = make(map[string][]string)
@@ -56,9 +56,9 @@ func (o *Order) excludeAbsent() map[roundID][]int {
 	return before
 }
 
-// begunBy checks whether the session was begun with exactly the given members as its roster. If
-// each of them has a head in that first round, it returns the round's id and their names. Otherwise
-// it returns zero values.
+// begunBy checks that each of members signed a first-round head for session, with exactly these
+// members as the roster. If so, it returns the round's id and the members' names. Otherwise it
+// returns zero values.
 func (o *Order) begunBy(session string, members []schema.Member) (roundID, []string) {
 	roster, err := schema.NewRoster(members)
 	if err != nil {

@@ -46,8 +46,8 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 // guessesWithPrior returns guesses for [View.Reported] that are biased towards the suspicion levels
 // in suspected.
 func (v *View) guessesWithPrior(o Opened, suspected []float64) [][]float64 {
-	// prior blends suspected with a constant, and scales the result to average weight times the
-	// bank's mean initial score.
+	// prior blends suspected with a constant. The result is scaled so that its mean is
+	// weight·mean(v.initial).
 	prior := func(weight float64) []float64 {
 		half := weight * mean(v.initial) / 2
 		x := filled(len(v.Foreign), half)

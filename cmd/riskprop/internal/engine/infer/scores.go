@@ -99,9 +99,9 @@ func (v *View) simulate(noise Noise) (r dryRun) {
 	return r
 }
 
-// covariances returns, for each iteration t, the covariance between v.at(values, iteration) and
-// v.at(others, t). It adds a small constant, since other banks' scores may vary even if this bank's
-// scores are all equal.
+// covariances returns a slice whose element t is the covariance of v.at(values, iteration) and
+// v.at(others, t), plus a small constant. The constant allows other banks' scores to vary even if
+// this bank's are all equal.
 func (v *View) covariances(values []float64, iteration int, others []float64) []float64 {
 	x, list := v.at(values, iteration), filled(len(v.mix), 1e-6)
 	list[iteration] += 1e-7
@@ -121,10 +121,12 @@ func (v *View) predict(weights []float64, offset float64, values []float64) []fl
 	return x
 }
 
-// corrected refines the estimate for each source in v.Dominant, using the 100 dominant sources with
-// similar estimates in the simulation. Expected is shifted by their mean error. Likeliest may be
-// replaced by their most common true score, or shifted by their most common error, because least
-// squares alone misses the many scores clustered below the mean.
+// corrected refines the estimates for the sources in v.Dominant, if there are at least 100. For
+// each source, it selects 100 dominant sources whose simulated estimates are similar. It shifts
+// Expected by that group's mean error.
+//
+// Least squares alone misses the many scores clustered below the mean. Likeliest may therefore be
+// set to the group's most common true score, or shifted by its most common error.
 func (v *View) corrected(estimates, simulated, truth []float64) Estimate {
 	e := Estimate{slices.Clone(estimates), slices.Clone(estimates)}
 	// A correction must raise the fraction of recovered scores by more than margin; a smaller gain

@@ -32,14 +32,14 @@ func (m sparse) merged() sparse {
 	return merged
 }
 
-// addTo adds the matrix times x to y.
+// addTo computes y += m·x.
 func (m sparse) addTo(y, x []float64) {
 	for _, e := range m {
 		y[e.row] += e.value * x[e.column]
 	}
 }
 
-// addTransposedTo adds the transposed matrix times y to x.
+// addTransposedTo computes x += mᵀ·y.
 func (m sparse) addTransposedTo(x, y []float64) {
 	for _, e := range m {
 		x[e.column] += e.value * y[e.row]

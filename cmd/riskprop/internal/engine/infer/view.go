@@ -17,8 +17,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// dominance is the threshold for a dominant source: a foreign account that supplies more than this
-// fraction of the weight that one of the bank's accounts receives from other banks.
+// A foreign source dominates an account if it supplies more than this fraction of the account's
+// incoming weight from other banks.
 const dominance = 0.8
 
 // View is one bank's model of a propagation over one period. Each iteration is
@@ -38,7 +38,7 @@ type View struct {
 	Roots, Guessed []float64
 
 	inner, outer    sparse
-	initial         []float64 // initial scores of the bank's accounts
+	initial         []float64 // initial scores of the bank's accounts, normally without their private parts
 	isNeighbourhood bool      // whether the method is neighbourhood rather than flow
 	mix             []float64 // weight of each iteration in the sent score; see Sent
 	senders         []int     // indexes of the bank's accounts that send values to other banks
@@ -101,8 +101,8 @@ func (v *View) collect(l *ledger.Ledger, m ledger.Matching) []float64 {
 }
 
 // dominated returns the entries of v.outer whose source dominates the receiving account; see
-// [dominance]. Weight that arrives through the bank's other accounts counts towards the account's
-// total, but not towards the source's share.
+// [dominance]. It compares the source's direct contribution with the account's total foreign
+// weight, including weight relayed by the bank's other accounts.
 func (v *View) dominated() sparse {
 	kept := make([]float64, len(v.initial))
 	var ones []float64 // 1 in iterations that contribute to the sent score, otherwise 0
@@ -254,11 +254,12 @@ func (v *View) own() []float64 {
 	return v.iterate(v.initial, func(int, []float64) []float64 { return silent })
 }
 
-// fit returns non-negative foreign values, close to prior, that best explain the opened values and
-// bounds in o under the linear map effect.
+// fit solves for the non-negative foreign values that best explain the values and bounds in o,
+// while staying close to prior. effect maps foreign values to their contribution to the bank's
+// results.
 func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, iterations int) []float64 {
-	// A closed account is skipped if its only useful bound is an upper one that, once normalized,
-	// is at least loose. Foreign values rarely reach such bounds, which slow the solver.
+	// A normalized upper bound of 3 or more is rarely reached and slows the solver. A closed
+	// account with such a bound is skipped unless it has a useful lower bound.
 	const loose = 3
 	rows, bounds := effect.inverseNorms(), make([]Bound, len(o.Values))
 	for a, own := range v.own() {
@@ -275,8 +276,9 @@ func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, 
 	return nonNegativeLeastSquares(effect.scaled(rows), bounds, prior, damping, iterations)
 }
 
-// equations returns the other banks' contribution to each opened value, and a copy of the given row
-// scaling factors. Both are set to zero for closed accounts, which removes their equations.
+// equations sets up one equation per account. foreign holds the other banks' contribution to each
+// opened value, and rows is a copy of the scaling factors. Both are zero for closed accounts, which
+// removes their equations.
 func (v *View) equations(o Opened, factors []float64) (foreign, rows []float64) {
 	foreign, rows = slices.Clone(o.Values), slices.Clone(factors)
 	floats.Sub(foreign, v.own())

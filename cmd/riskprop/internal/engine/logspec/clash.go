@@ -24,10 +24,9 @@ func seriesOf(log string) string {
 	})
 }
 
-// findClashes returns an error for each log name that another consortium uses. If only that
-// consortium has used a series of monthly or yearly logs, every name in the series is reported.
-// Creating or claiming one of those logs would leave that consortium without its log for the month
-// or year.
+// findClashes returns an error for each log name that another consortium uses. It also reports
+// every name in a monthly or yearly series that another consortium has used and this one has not.
+// Taking such a name would leave the other consortium without its log for that period.
 func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map[string]jet.Stored) map[string]error {
 	wanted := make(map[string]bool)
 	for _, log := range logs {
@@ -58,7 +57,6 @@ func (r *Planner) findClashes(ctx context.Context, logs []config.Log, stored map
 	return clashes
 }
 
-// Renamed reports whether p.Log differs from the given log name, ignoring any month or year suffix.
-// If so, p has moved to a new name, and it is not an error for another consortium to use the old
-// one.
+// Renamed reports whether p.Log and log belong to different series of names; see [seriesOf]. If so,
+// p has switched names, and another consortium may use log.
 func Renamed(p *config.Party, log string) bool { return seriesOf(p.Log) != seriesOf(log) }

@@ -14,12 +14,12 @@ import (
 const (
 	// leadTime is how long before its period starts a log must exist.
 	leadTime = 3 * 24 * time.Hour
-	// backlog limits how many logs are created for old months that have yet to run. It counts the
-	// unused logs after the latest used one, oldest first.
+	// backlog limits how many logs are created for old months that have yet to run. Of the unused
+	// logs that follow the latest used log, the oldest are created first.
 	backlog = 3
-	// quietPeriod is how long a log must go without writes to become Finished once a new edition
-	// has replaced it. A bank that has not joined that edition may still run a session on the old
-	// log.
+	// A log that a new edition has replaced becomes Finished after quietPeriod without writes. The
+	// delay is needed because a bank that has not joined that edition may still run a session
+	// there.
 	quietPeriod = 24 * time.Hour
 	// lookBack is how many months, counting back from a log's last month, are checked for
 	// unfinished runs. Repeated months are checked regardless of age.
@@ -32,24 +32,24 @@ type State string
 // The states of a log.
 const (
 	Due      State = "due"      // must exist, with its full quota
-	Finished State = "finished" // exists, but needs space only for late events and consents to its deletion
+	Finished State = "finished" // exists, but needs space only for late events and deletion approvals
 	Retired  State = "retired"  // deleted, or about to be
 	Skipped  State = "skipped"  // lost or never created, and no longer required
 	Unneeded State = "unneeded" // does not exist, and was replaced or is not required yet
 )
 
-// Log holds a log's desired configuration and state. In the embedded LogConfig, NewQuota is
-// inherited from the existing log in Previous, if there is one.
+// Log holds a log's desired configuration and state. If LogConfig.Previous describes an existing
+// log, LogConfig.NewQuota is that log's quota.
 type Log struct {
 	jet.LogConfig
 	State     State
-	Stored    *jet.Stored // nil if the log does not exist or the servers were not queried
+	Stored    *jet.Stored // state on the servers; nil if the log does not exist or was not queried
 	Open      []string    // months that may still get a result; empty unless Past is set
 	Past      bool        // all of the log's months have ended
-	Ahead     bool        // provisioned ahead of use, for a future period or old months yet to run
+	Ahead     bool        // the log is created in advance, for future months or old ones yet to run
 	Replaced  bool        // later editions reassigned all of the log's months
 	MaybeLost bool        // the log is Due but missing, although a later log exists or was used
-	Clash     error       // not nil if another consortium uses the name; Stored is then nil
+	Clash     error       // reports that another consortium uses the name; if set, Stored is nil
 }
 
 // Live reports whether a log exists or must exist.
@@ -62,8 +62,8 @@ func (l Log) Shrunk() bool {
 	})
 }
 
-// progress is the stage that a month's run has reached. One bank's activity makes a month
-// "mentioned"; "begun" and "done" each require at least two banks.
+// progress is the stage that a month's run has reached. A month is "mentioned" once one bank has
+// done more than check its data. "begun" and "done" each require at least two banks.
 type progress int
 
 const (
@@ -77,8 +77,8 @@ const (
 type facts struct {
 	stored  map[string]jet.Stored
 	retired map[string]bool
-	// months holds, for each log whose period has ended, the progress of the months that can still
-	// run. A log's entry is nil if the log was not read successfully.
+	// months[log][month] is the progress of a month that can still run, on a log whose period has
+	// ended. months[log] is nil if the log was not read successfully.
 	months map[string]map[string]progress
 }
 
@@ -182,9 +182,9 @@ func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []st
 
 // openMonths returns the months of a past log that can still run and are not done.
 //
-// A log may span more than lookBack months: a first edition without --from covers all past months.
-// On such a log, a month without a deadline is included only if it is the log's last month, is
-// repeated, or has activity from a bank.
+// A log may span more than lookBack months, because a first edition without --from covers all past
+// months. For such a log, openMonths considers only the last month, repeated months, and months
+// with a deadline or bank activity.
 func openMonths(
 	v *config.Invitation, log config.Log, now time.Time, repeated []string, months map[string]progress,
 ) (open []string) {
@@ -200,8 +200,8 @@ func openMonths(
 	return open
 }
 
-// inherited returns the latest existing log whose quota is known, and that quota, for new logs to
-// inherit. If there is no such log, the quota is FirstQuota.
+// inherited returns the quota for new logs, and the log that it is taken from. That is the latest
+// existing log with a known quota. If there is none, the quota is FirstQuota.
 func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.Stored, quota int64) {
 	for _, log := range slices.Backward(logs) {
 		if quota, known := Quota(log.Name, stored[log.Name].Streams); known {
@@ -211,9 +211,9 @@ func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.St
 	return jet.Stored{}, FirstQuota
 }
 
-// describe returns the configuration for log. Members get streams unless they left more than a year
-// before the log's end or the current month, whichever is earlier. The auditor and all current and
-// future members get read access.
+// describe returns the configuration for log. A member gets streams unless it left more than a year
+// ago. For a past log, that year is counted back from the log's end. The auditor and all current
+// and future members get read access.
 func describe(v *config.Invitation, log config.Log, current string) jet.LogConfig {
 	described := jet.LogConfig{Name: log.Name, Members: log.Members}
 	since := dates.AddMonths(min(cmp.Or(log.Until, current), current), -12)

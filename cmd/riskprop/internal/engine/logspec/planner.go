@@ -56,9 +56,8 @@ func retiredLogs(p *config.Party, now time.Time) (retired map[string]bool, err e
 	return retired, nil
 }
 
-// Plan returns the logs of the operator's configuration with their states, oldest first. If
-// [Several] is false for p, the result is a single log that is Due or Retired and has a nil Stored
-// field.
+// Plan returns the operator's logs and their states, oldest first. If [Several] is false for p,
+// Plan returns one log. Its State is Due or Retired, and its Stored field is nil.
 func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) ([]Log, error) {
 	if !Several(p, now) {
 		log, err := r.single(ctx, p, c, now)
@@ -105,9 +104,9 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	return plan, ctx.Err()
 }
 
-// single returns the plan for p.Log when p uses no other log. If p.Log is one of several logs in
-// the invitation and has not been replaced, the plan takes that log's members from the invitation,
-// and its quota from the latest existing log.
+// single returns the plan for p.Log when p uses no other log. The invitation may still list p.Log
+// among several logs. In that case, unless p.Log was replaced, the members come from the invitation
+// and the quota from the latest existing log.
 func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) (Log, error) {
 	log := Log{LogConfig: Describe(p, c), State: Due}
 	log.NewQuota = FirstQuota

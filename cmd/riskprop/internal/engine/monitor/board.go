@@ -21,7 +21,7 @@ import (
 // Month is a [month.View] plus the progress found by replaying the month's session.
 type Month struct {
 	month.View
-	Progress *session.Status `json:"progress,omitempty"` // nil unless the session was replayed
+	Progress *session.Status `json:"progress,omitempty"` // the session's status; nil unless it was replayed
 }
 
 // Combine merges s, the status of the month's current attempt, into v.
@@ -107,9 +107,9 @@ func (b *Board) drop(name string) {
 	delete(b.entries, name)
 }
 
-// Read returns the previous month and all open months, oldest first. A past or current month is
-// open if it has activity on the log or is being repeated, has no result, and has not passed its
-// deadline. It is also open if it is being repeated under a later edition than v.
+// Read returns the previous month and all open months, oldest first. A past or current month opens
+// when it has activity on the log or is repeated. It stays open until it has a result or its
+// deadline passes. A month is also open if it is being repeated under a later edition than v.
 //
 // Running sessions are followed in the background until ctx is done.
 func (b *Board) Read(ctx context.Context, v *config.Invitation, now time.Time) ([]Month, error) {
@@ -159,8 +159,8 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 }
 
 // hasUnknownRepeat reports whether terms.Month is being repeated under an edition later than
-// terms.Edition. The number of banks announcing this must exceed the consortium's threshold, since
-// that many may be malicious.
+// terms.Edition. With threshold t, up to t banks may be malicious, so at least t+1 must announce
+// the repeat.
 func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
 	t, claims := client.MonthTerms(terms), 0
 	for _, bank := range t.Members {
@@ -190,7 +190,7 @@ func (b *Board) scan(head bus.Record) error {
 			name = claimed.Note.Name
 		}
 	}
-	for i := range name { // a session id may contain other dates besides its month
+	for i := range name { // record every YYYY-MM in name, since a session id may contain several dates
 		if end := i + len("2006-01"); end <= len(name) && name[i+4] == '-' && config.IsMonth(name[i:end]) {
 			b.latest[name[i:end]] = head.Seq
 		}

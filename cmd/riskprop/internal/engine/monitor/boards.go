@@ -21,7 +21,7 @@ import (
 const idlePollInterval = time.Minute
 
 // maxReaders limits how many logs are read concurrently. Each needs a subscription, and a generated
-// NATS account allows 16.
+// NATS account allows 16 per connection.
 const maxReaders = 8
 
 // Overview combines the months from all of a party's logs.

@@ -29,8 +29,8 @@ type Storage struct {
 	Refusal string `json:"-"` // why the server refuses writes; empty if no problem was detected
 }
 
-// Read queries the NATS monitoring endpoint at address. This is the operator's only way to detect a
-// failed store, because the server keeps serving reads and silently ignores writes.
+// Read queries the NATS monitoring endpoint at address. The operator needs this to detect a failed
+// store, because the server keeps serving reads and silently ignores writes.
 func Read(ctx context.Context, address string) (s Storage, err error) {
 	if err := getJSON(ctx, address+"/jsz", &s); err != nil {
 		return s, err

@@ -25,14 +25,16 @@ type replay struct {
 	id     string
 	cancel context.CancelFunc
 
-	// provisional is set if the replay should restart when more heads arrive. In round 0, new heads
-	// may determine the roster and manifest. After a failure, a restart may find that a missing
-	// part was merely late.
+	// provisional is set if the replay should restart when more heads arrive. It is set in round 0,
+	// because new heads may determine the roster and manifest. It is also set after a failure,
+	// because a missing part may merely be late.
 	provisional bool
 
 	caughtUp, ended chan struct{}
-	tracker         *session.Tracker // set before either channel is closed; nil without a valid manifest
-	err             error            // set before ended is closed
+	// tracker follows the session, or is nil without a valid manifest. It is set before either
+	// channel is closed.
+	tracker *session.Tracker
+	err     error // result of follow; set before ended is closed
 }
 
 func startReplay(ctx context.Context, log bus.Log, c *config.Consortium, id string) *replay {
@@ -59,7 +61,7 @@ func (r *replay) follow(ctx context.Context, log bus.Log, c *config.Consortium) 
 	}
 	machine, err := s.Auditor(nil)
 	if err != nil {
-		return nil // the month's reader reports the banks that signed the invalid manifest
+		return nil // client.MonthReader reports the banks that signed the invalid manifest
 	}
 	r.tracker = session.NewTracker(log, machine, s.Deadline(), PartTimeout)
 	r.tracker.Settings = s.Settings()

@@ -35,7 +35,7 @@ type parquetFile struct {
 // parquetColumn reads the values of a column, a page at a time.
 type parquetColumn struct {
 	leaf   *parquet.Column
-	format func(parquet.Value) string // nil if the type is not supported
+	format func(parquet.Value) string // converts a value to text; nil for an unsupported type
 	values parquet.ColumnChunkValueReader
 	buffer []parquet.Value
 	unread []parquet.Value

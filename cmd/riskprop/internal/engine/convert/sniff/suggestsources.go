@@ -15,7 +15,7 @@ import (
 // sourceDraft is the draft mapping for one table layout.
 type sourceDraft struct {
 	*draft
-	parsed *config.Map // nil if the draft needs manual completion
+	parsed *config.Map // the parsed draft; nil if it needs manual completion
 }
 
 // sources drafts a mapping with one entry under "sources" for each table layout.

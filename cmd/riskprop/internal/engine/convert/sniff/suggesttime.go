@@ -61,9 +61,9 @@ func (d *draft) onePeriod(alternative string) {
 	d.add("  period: all", "or "+alternative+", but scores decay in every period; the same at all banks")
 }
 
-// layoutsOf returns the date layouts that parse the most distinct values of c, and the range of the
-// dates when parsed with the first of them. If several layouts yield the same range, only the first
-// is returned.
+// layoutsOf returns the date layouts that parse the largest number of distinct values in c. It
+// omits a layout that yields the same date range as an earlier one. days is the range that
+// layouts[0] yields.
 func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 	most := 1
 	var results []cell.Span
