@@ -10,15 +10,16 @@ import (
 	"riskprop/schema"
 )
 
-// candidates is the round in which every party generates its additive pieces of the candidate
-// primes p and q from the output of the sieve. It secret-shares the pieces over a field larger than
-// N (PROTOCOL.md, section 2.4; [BF97, section 2]). It also shares zero with degree 2t, to mask the
-// product of shares in the moduli round. A party sends the pieces themselves only to itself.
+// candidates is the round in which every party uses the sieve's output to generate its additive
+// pieces of the candidate primes p and q. It secret-shares the pieces over a field larger than N
+// (PROTOCOL.md, section 2.4; [BF97, section 2]). It also shares zero with degree 2t, to mask the
+// product of shares in the moduli round. Each party sends its pieces to itself; the others receive
+// only shares.
 type candidates struct {
 	*setup
-	// units holds this party's shares of the sieve's units modulo M, as two lists that remain to be
-	// multiplied together. Each list has an entry for each candidate's p, followed by one for its
-	// q. The lists are empty for an auditor.
+	// units holds two lists of this party's shares modulo M, which are to be multiplied
+	// element-wise (see sieve). In each list, entry 2c is for candidate c's p, and entry 2c+1 is
+	// for its q. The lists are empty for an auditor.
 	units [][]*big.Int
 }
 
@@ -70,8 +71,8 @@ func (r *candidates) share(out shareLists, stream io.Reader, secret *big.Int, de
 	out.add(shamir.Share(stream, secret, degree, r.n, r.form.Field), r.fieldWidth)
 }
 
-// residues returns this party's additive piece b_i of p mod M and of q mod M, for each candidate.
-// The pieces are 0 for all but the first 2t+1 parties.
+// residues returns this party's additive pieces of p mod M and q mod M for each candidate. They are
+// called b_i in PROTOCOL.md, and are 0 unless the party is among the first 2t+1.
 func (r *candidates) residues(self int) []*big.Int {
 	residues := mulMod(r.units[0], r.units[1], r.form.M)
 	lambda := new(big.Int)

@@ -31,9 +31,9 @@
 //
 // # Public values
 //
-// The moduli of all candidates, their biprimality tests, θ and the public key are public. A
-// candidate that is discarded is used for nothing else. All parties check the public values. If an
-// error in them cannot be attributed to one party, nobody is blamed.
+// The moduli of all candidates that reach the moduli round are public, as are their biprimality
+// tests, θ and the public key. A candidate that is discarded is used for nothing else. All parties
+// check the public values. If an error in them cannot be attributed to one party, nobody is blamed.
 //
 // Since prove is the last round, no later head signs a transcript that includes it. The parties
 // confirm the result at the start of a propagation, whose manifest identifies the key.

@@ -13,7 +13,7 @@ import (
 type Done struct {
 	party.Ended
 	Key   *paillier.Key
-	ID    [32]byte // see KeyID
+	ID    [32]byte // digest of Key and the roster; see KeyID
 	Share *big.Int // this party's secret share of the decryption key; nil for an auditor
 	Stats Stats
 }

@@ -19,8 +19,10 @@ import (
 // the last sender could choose its values so that it knows the factors of N.
 type moduli struct {
 	*setup
-	stats  Stats         // totals so far, including this batch; set by withStats
-	sums   []*big.Int    // this party's shares of p, q and zero per candidate; nil for an auditor
+	stats Stats // totals so far, including this batch; set by withStats
+	// sums holds this party's three shares for each candidate: one of p, one of q, and one of zero
+	// that masks their product. It is nil for an auditor.
+	sums   []*big.Int
 	pieces [][2]*big.Int // this party's pieces of p and q per candidate; nil for an auditor
 }
 
@@ -30,7 +32,7 @@ type modulus struct {
 	pieces [2]*big.Int
 }
 
-// withStats returns a copy of r that holds the given totals, increased to include r's batch.
+// withStats adds r's batch to stats, and returns a copy of r with those totals.
 func (r *moduli) withStats(stats Stats) *moduli {
 	counted := *r
 	counted.stats = stats

@@ -16,13 +16,13 @@ import (
 // of degree t by combining the shares it receives with Lagrange coefficients [GRR98, section 3].
 type reduce struct {
 	*setup
-	// units holds this party's shares of the sieve's units modulo M, one list for each factor still
-	// to be multiplied. The lists are empty for an auditor.
+	// units holds lists of this party's shares modulo M, which are to be multiplied element-wise
+	// (see sieve). The lists are empty for an auditor.
 	units [][]*big.Int
 }
 
-// afterSieve returns the next round for multiplying the shared units: candidates if two units
-// remain, and reduce otherwise.
+// afterSieve returns a reduce round if more than two lists of units remain to be multiplied, and
+// the candidates round otherwise.
 func (s *setup) afterSieve(units [][]*big.Int) party.Round {
 	if len(units) == 2 {
 		return &candidates{s, units}
@@ -90,8 +90,8 @@ func mulMod(a, b []*big.Int, m *big.Int) []*big.Int {
 }
 
 // combine returns the element-wise linear combination of lists modulo m. It treats coefficients
-// above m/2 as negative: the Lagrange coefficients for points 1, 2, … are then small, which makes
-// the multiplications cheap.
+// above m/2 as negative. This makes the Lagrange coefficients for points 1, 2, … small, so
+// multiplying by them is cheap.
 func combine(lists [][]*big.Int, coefficients []*big.Int, m *big.Int) []*big.Int {
 	out, half := make([]*big.Int, len(lists[0])), new(big.Int).Rsh(m, 1)
 	coefficients = slices.Clone(coefficients)

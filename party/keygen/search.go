@@ -20,9 +20,11 @@ import (
 // search round is named after its test step, or after its preparation step if no test is running.
 type search struct {
 	*setup
-	stats   Stats       // totals for the batches tested so far
-	test    party.Round // current batch's round (moduli or biprimality); nil if no test is running
-	prepare party.Round // next batch's round: sieve, reduce or candidates, or a moduli round waiting to start
+	stats Stats       // totals for the batches tested so far
+	test  party.Round // current batch's round (moduli or biprimality); nil if no test is running
+	// prepare is the sieve, reduce or candidates round that is preparing the next batch. Once that
+	// batch is ready, prepare holds its moduli round.
+	prepare party.Round
 }
 
 // newAttempt returns a search that starts from scratch, with no batch prepared or under test.
@@ -48,7 +50,7 @@ func (r *search) ready() bool {
 	return ready
 }
 
-// searchSummary is the summary shared by all search rounds, so that they are displayed as one.
+// searchSummary describes every search round, so that the rounds are displayed as one step.
 const searchSummary = "shares and tests of primes"
 
 func (r *search) Plan() party.Plan {
@@ -63,8 +65,8 @@ func (r *search) Plan() party.Plan {
 	return plan
 }
 
-// Send yields the test and preparation messages. Both steps have access to the same random streams,
-// but only preparation reads from them, so no randomness is reused.
+// Send yields the messages of r.test and r.prepare. Both rounds get the same random streams, but
+// r.test does not read them, so no randomness is reused.
 func (r *search) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		for _, round := range r.rounds() {

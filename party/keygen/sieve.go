@@ -8,11 +8,11 @@ import (
 	"riskprop/schema"
 )
 
-// sieve is the round that ensures that candidate primes are coprime to M, a product of the primes
-// up to the sieve bound B1 (PROTOCOL.md, section 2.2; [MWB99, section 3]). For each candidate
-// prime, parties 1 to t+1 each share a random unit modulo M with degree t. The product of these
-// units is also a unit, and becomes the candidate's residue modulo M. If all t+1 parties follow the
-// protocol, no t parties know it.
+// sieve is the round that ensures that candidate primes are coprime to M, the product of the primes
+// from 37 up to the sieve bound B1 (PROTOCOL.md, section 2.2; [MWB99, section 3]). For keys below
+// 1024 bits, M may include smaller primes. For each candidate prime, parties 1 to t+1 each share a
+// random unit modulo M with degree t. The product of these units is also a unit, and becomes the
+// candidate's residue modulo M. If all t+1 parties follow the protocol, no t parties know it.
 type sieve struct{ *setup }
 
 func (r *sieve) Plan() party.Plan {

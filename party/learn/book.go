@@ -22,7 +22,7 @@ type flow struct {
 	other  uint32
 	count  float32
 	amount float64
-	time   float64 // days or periods since the start of the data; NaN for own funds with no day value
+	time   float64 // days or periods since the start of the data; NaN for own funds whose day is missing
 }
 
 // meanAmount returns the mean amount per payment.
@@ -39,15 +39,18 @@ type account struct {
 type book struct {
 	clock
 	pages []page
-	// nobody is the number assigned to unnamed counterparties. It equals the bank's account count.
+	// nobody is the account index that represents all unnamed counterparties. It equals the bank's
+	// account count.
 	nobody uint32
 	reach  []uint32 // for each counterparty, the number of the bank's accounts that it deals with
 }
 
 // page holds the payments of a batch of accounts.
 type page struct {
-	flows  []flow
-	starts []int // offsets into flows, two per account (in, out), followed by len(flows)
+	flows []flow
+	// starts holds each account's two offsets into flows: the start of its incoming payments, then
+	// of its outgoing ones. The last element is len(flows).
+	starts []int
 }
 
 // newBook groups the payments in p by account. It sets p.List to nil.

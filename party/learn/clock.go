@@ -82,14 +82,14 @@ func ordinal(d ledger.Date) float64 {
 // calendarMonth converts a day number, as returned by [ordinal], to a sequential month number.
 func calendarMonth(day float64) int { return int(day-1) / 31 }
 
-// covers reports whether date d belongs to an export, where e is the range of the export's payment
-// dates (see [ordinal]). If e includes a whole calendar month, it is rounded to month boundaries.
-// Otherwise d must be in the month of e's midpoint, or within a few days of e and in a month that e
-// overlaps.
+// covers reports whether date d belongs to an export whose payment dates span e (see [ordinal]). If
+// e includes a whole calendar month, covers rounds e to month boundaries and checks that it
+// contains d. Otherwise it accepts dates in the month of e's midpoint. In any other month that e
+// overlaps, it accepts dates within a few days of e.
 func (e extent) covers(d ledger.Date) bool {
 	const (
 		idle   = 3  // days without payments tolerated at either end of an export
-		margin = 10 // an export must extend more than this many days into a month to cover it
+		margin = 10 // a partial month is covered if the export includes more than this many of its days
 	)
 	day := ordinal(d)
 	named := calendarMonth(day)
@@ -104,7 +104,7 @@ func (e extent) covers(d ledger.Date) bool {
 type clock struct {
 	column      string // time column: "day", "period", or "" if neither varies (all times are then 0)
 	first, span float64
-	soon, quick float64 // long and short limits on the delay between receiving money and passing it on
+	soon, quick float64 // time windows for detecting money that is passed on; quick is the shorter
 	monthly     float64 // factor that normalizes a total to 30 days; 1 unless column is "day"
 }
 

@@ -14,7 +14,7 @@ type describer struct {
 	*book
 	emit func(side, name string, value float64)
 
-	// rows and edges hold the current account's payments by direction, individually and summed per
+	// rows holds the current account's payments by direction, and edges holds their sums per
 	// counterparty. Both exclude unnamed and widely used counterparties.
 	rows, edges [2][]flow
 	times       []float64 // scratch buffer, reused across accounts
@@ -67,8 +67,8 @@ func (d *describer) describe(a account) {
 	d.describePassThrough(sums[out])
 }
 
-// splitFlows fills d.rows and d.edges with a's payments in one direction, skipping own funds.
-// Payments with unnamed or widely used counterparties are instead totalled and emitted as separate
+// splitFlows fills d.rows and d.edges with a's payments in one direction. It skips own funds. It
+// also skips payments with unnamed or widely used counterparties, but emits their totals as
 // features.
 func (d *describer) splitFlows(side string, direction int, a account) {
 	var mass, massCount float64

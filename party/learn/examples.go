@@ -19,7 +19,7 @@ type example struct {
 type idHash uint64
 
 // fold returns the account's cross-validation fold. The fold is the same in every month, so the
-// ensemble members that score an account were never trained on it.
+// account is scored by models that were not trained on it.
 func (h idHash) fold(salt uint64) int { return int(rand.NewPCG(uint64(h), salt).Uint64() % folds) }
 
 func (f *Features) example(account int) example {
@@ -50,17 +50,16 @@ type class struct {
 
 func (c *class) size() int { return len(c.positions) }
 
-// monthRange returns the bounds for which positions[from:to] holds the positions in month k. The
-// slice must be sorted.
+// monthRange finds the subslice positions[from:to] that belongs to month k. positions must be
+// sorted.
 func (h *History) monthRange(positions []position, k int) (from, to int) {
 	from, _ = slices.BinarySearch(positions, h.starts[k])
 	to, _ = slices.BinarySearch(positions, h.starts[k+1])
 	return from, to
 }
 
-// eachMonth loads, one at a time, the months that contain any of positions, which must be sorted.
-// For each month it calls do(from, to, at), where positions[from:to] are in that month and at(i)
-// returns the example at positions[i].
+// eachMonth groups the sorted positions by month. For each group positions[from:to], it loads the
+// month's features and calls do. Within do, at(i) returns the example at positions[i].
 func (h *History) eachMonth(positions []position, do func(from, to int, at func(i int) example)) error {
 	for k, m := range h.months {
 		from, to := h.monthRange(positions, k)

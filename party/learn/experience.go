@@ -17,14 +17,14 @@ const (
 )
 
 const (
-	// Release sums the reported accounts' feature vectors (see example.profile) as integers, in
-	// units of 1/resolution. It rounds towards 0, which cannot lengthen a vector, so the constant
-	// sensitivity bounds the Euclidean norm of one account's contribution.
+	// resolution is the factor by which Release scales feature vectors (see example.profile) to sum
+	// them as integers. Release rounds towards 0, which cannot lengthen a vector. The Euclidean
+	// norm of one account's contribution is therefore at most sensitivity.
 	resolution  = 1 << 16
 	sensitivity = 279_971 // upper bound on resolution · √(profileLength² + profileBias²)
 
 	experiencePrior    = -3.9 // log-odds of a 2 % prior probability
-	experienceRidge    = 16.0 // L2 penalty: profileRidge plus roughly the noise's standard deviation
+	experienceRidge    = 16.0 // L2 penalty; exceeds profileRidge by about one standard deviation of the privacy noise
 	maxSampledAccounts = 100_000
 
 	// These limits bound the influence of one experience file on the scores. For comparison, the
@@ -48,8 +48,8 @@ func (x *Experience) weight() float64 { return float64(min(x.Reports, maxWeight)
 // the result under [History.Digest] and reuse it for the same reports.
 //
 // addNoise must be a Gaussian mechanism for [Epsilon] and [Delta] with a secure sampler, as in the
-// learn command. It is called for each coordinate of the sum of the reported accounts' feature
-// vectors, and is passed the Euclidean sensitivity of the whole sum.
+// learn command. Release sums the reported accounts' feature vectors and calls addNoise on each
+// coordinate. The sensitivity argument is the Euclidean sensitivity of the whole vector.
 func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) (*Experience, error) {
 	if err := h.checkClassSizes(); err != nil {
 		return nil, err
@@ -99,9 +99,9 @@ func (h *History) Digest() string {
 }
 
 // Consult returns a copy of m that uses the given experience files instead of its previous ones. It
-// skips duplicates and the bank's own file. Given enough reports, it also omits files that worsen
-// the ranking of the reported accounts. Pass a nil m if the bank has too few reports to train a
-// model.
+// skips duplicates and the bank's own file. If the bank has enough reports to train a model,
+// Consult also omits files that worsen the ranking of the reported accounts. If it has too few,
+// pass a nil m.
 func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	if m == nil {
 		m = h.newModel()
@@ -150,8 +150,8 @@ func (x *Experience) equal(y *Experience) bool {
 	return x.Bank == y.Bank && x.Reports == y.Reports && slices.Equal(x.Weights, y.Weights)
 }
 
-// levelled returns a copy of x with its intercept adjusted so that the 98th percentile of its
-// log-odds for the given examples is in the range that honest files produce. Otherwise an extreme
+// levelled returns a copy of x with an adjusted intercept. The adjustment moves the 98th percentile
+// of the examples' log-odds into the range that honest files produce. Without it, an extreme
 // intercept could push all scores to 0 or 1. Consult would not notice, because it checks only the
 // ranking.
 func (x Experience) levelled(month []example) *Experience {

@@ -60,9 +60,9 @@ func (v *inventory) addForeign(m Month, path string) {
 	v.items = append(v.items, foreignItem(m, path))
 }
 
-// protectRenamed marks an item as foreign if it resolves, through a symlink, into a foreign folder.
-// This happens when a user renames a folder and leaves a symlink in its place. Deleting the item
-// would then delete files that are listed as the user's.
+// protectRenamed handles folders that a user has renamed and replaced with a symlink. If an item
+// resolves into a foreign folder (see [Item]), it marks the item as foreign too. Deleting the item
+// would otherwise delete files that are listed as the user's.
 func (v *inventory) protectRenamed() {
 	foreign := make(map[string]string) // the resolved path of each foreign folder
 	for _, item := range v.items {
@@ -83,8 +83,9 @@ func (v *inventory) protectRenamed() {
 	}
 }
 
-// dropOverlaps drops foreign items that are listed twice or contain riskprop's own files. If data,
-// results and state share a folder, the scan for one kind of file lists the other kinds as foreign.
+// dropOverlaps drops foreign items that are listed twice or contain riskprop's own files. Such
+// items arise if data, results and state share a folder. For example, the scan for results then
+// lists the data as foreign.
 func (v *inventory) dropOverlaps() {
 	known, _ := v.SentFiles() // addState has reported the error
 	for _, item := range v.items {
@@ -113,8 +114,8 @@ func isEmpty(dir string) bool {
 	return err == nil && item.Foreign == nil
 }
 
-// addData adds month m's data folder and the other entries found at each level up to the data root.
-// In the root itself, it skips entries whose names do not contain m.
+// addData adds month m's data folder, its siblings, and the siblings of its parent folders below
+// the data root. Entries directly in the root are skipped unless their names contain m.
 func (v *inventory) addData(m Month) {
 	main := v.DataDir(m)
 	for dir := main; dir != v.dataRoot() && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {

@@ -10,8 +10,8 @@ import (
 	"riskprop/bus/disk"
 )
 
-// UnscaledFile is the copy of accounts.csv made before its scores are scaled to the agreed mean. It
-// allows a month to be repeated without the original export.
+// UnscaledFile is a copy of accounts.csv with the scores as they were before scaling to the agreed
+// mean. It allows a month to be repeated without the original export.
 const UnscaledFile = "unscaled.csv"
 
 // layout lists the files that riskprop writes to one kind of folder. They are deleted in reverse
@@ -45,7 +45,8 @@ var (
 // CacheDir returns the cache folder inside the data folder dir.
 func CacheDir(dir string) string { return filepath.Join(dir, cacheFolder) }
 
-// Item is a file or folder, with its contents classified as riskprop's own or foreign.
+// Item is a file or folder in an inventory. Contents that riskprop did not write are called
+// foreign.
 type Item struct {
 	Month   Month
 	Path    string

@@ -19,8 +19,8 @@ const (
 	sentVersion = 1
 )
 
-// stateFiles finds the files in the state folder named b.Name+"-"+key+suffix, and returns a map
-// from key to path.
+// stateFiles searches the state folder for file names of the form <bank>-<key><suffix>. It returns
+// a map from key to path.
 func (b Bank) stateFiles(suffix string) (map[string]string, error) {
 	paths, err := list(filepath.Clean(b.State))
 	found := make(map[string]string)
@@ -53,7 +53,7 @@ func (b Bank) Watermark(kind, session string) Watermark {
 	return Watermark{Path: b.stateFile(kind+"-"+session, watermarkSuffix), Kind: kind, Session: session}
 }
 
-// Watermarks lists all watermarks, sorted by path, without reading their files.
+// Watermarks lists the bank's watermarks, sorted by kind and session, without reading their files.
 func (b Bank) Watermarks() (all []Watermark, err error) {
 	files, err := b.stateFiles(watermarkSuffix)
 	for _, key := range slices.Sorted(maps.Keys(files)) {

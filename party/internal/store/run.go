@@ -28,14 +28,14 @@ type Run struct {
 
 	// Header fields, which [RunHeaders] decodes.
 	Bank       string
-	Session    string // empty if computed without the other banks
+	Session    string // session ID; empty if the run was computed without the other banks
 	Consortium string
 	Parameters map[string]string
 
 	Method       string
 	Transcript   string
 	SupersededBy string    `json:"superseded_by"`
-	Local        *struct{} // nil unless this is a local report
+	Local        *struct{} // non-nil if the run is a local report
 	Rules        struct {
 		Reconcile bool
 		HubLimit  uint32 `json:"hub_limit"`
@@ -145,7 +145,8 @@ func (r Run) Month() Month {
 	return MonthOf(r.Session, r.Covers())
 }
 
-// Written returns when the scores were written, or the zero time if they are missing.
+// Written returns the modification time of scores.csv. It returns the zero time if there is no such
+// file, as in a local report.
 func (r Run) Written() time.Time {
 	info, err := os.Stat(filepath.Join(r.Dir, scoresFile))
 	if err != nil {
@@ -166,9 +167,12 @@ func Compare(a, b Run) int {
 		a.Written().Compare(b.Written()), cmp.Compare(a.Dir, b.Dir))
 }
 
-// Rank returns the run's precedence; higher is preferred. A run ranks lowest if it has no scores or
-// was computed without the other banks, and highest if it has scores but no readable run.json.
-// Among the rest, originals outrank users' copies, and ties go to runs that are not superseded.
+// Rank returns the run's precedence. From highest to lowest, the order is:
+//
+//   - runs with scores but no readable run.json
+//   - original runs, with superseded ones last
+//   - users' copies, with superseded ones last
+//   - runs without scores, or computed without the other banks
 func (r Run) Rank() int {
 	switch {
 	case r.Written().IsZero(), r.Err == nil && r.Session == "":
