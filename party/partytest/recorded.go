@@ -6,9 +6,8 @@ import (
 )
 
 // replayer simulates a member by copying its records from an earlier run's log to a new log. It
-// writes each record once the previous round is complete on the new log. If a record follows the
-// member's head within a round, the replayer also waits for all heads of that round, as the
-// protocol requires for withheld parts.
+// writes each record once the previous round is complete on the new log. Records that follow the
+// member's head also wait for the round's other heads, as the protocol requires for withheld parts.
 type replayer struct {
 	from, to *Log
 	subjects []string          // subjects still to replay, in order

@@ -83,10 +83,10 @@ func Try(cases []byte, rule string, fresh []uint64, run func(seed uint64) error)
 // casesHeader is the header line of a regression seed file.
 const casesHeader = "rule,seed,reason"
 
-// Cases returns the regression seeds that file lists for rule. These seeds once exposed a bug and
-// are retried in every test run. The file is CSV with the header "rule,seed,reason". A missing
-// header or malformed line is reported with its line number. It is also an error if rule has no
-// seeds, since every rule should have one.
+// Cases returns the regression seeds that file lists for rule. A seed that exposes a bug is added
+// to the file so that later tests retry it. The file is CSV with the header "rule,seed,reason". A
+// missing header or malformed line is reported with its line number. It is also an error if rule
+// has no seeds.
 func Cases(file []byte, rule string) ([]uint64, error) {
 	lines := strings.Split(strings.TrimSuffix(string(file), "\n"), "\n")
 	if lines[0] != casesHeader {

@@ -16,8 +16,8 @@ type Session struct {
 	Start func(member int) (*party.Machine, error)
 	// Result formats the final round with all its secrets, so that two runs can be compared.
 	Result func(party.Round) string
-	// Watch, if not nil, is called with the empty log before the reference run, and before each run
-	// that may write its records in a different order.
+	// Watch, if not nil, receives the empty log before a run starts. It is called for the reference
+	// run and for runs that may reorder records.
 	Watch func(*Log)
 }
 

@@ -40,8 +40,8 @@ func BaselinesOf(l *ledger.Ledger, o Options) (b Baselines) {
 	return b
 }
 
-// mute makes every arc for which muted returns true carry a score of 0. The arcs keep their
-// weights.
+// mute silences the arcs for which muted returns true. They keep their weights but carry a score of
+// 0.
 func (n *Network) mute(muted func(arc) bool) {
 	for _, arcs := range n.periods {
 		for i, a := range arcs {

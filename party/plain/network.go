@@ -24,7 +24,7 @@ type Network struct {
 // arc is a [ledger.Arc] that is included in the propagation. Its endpoints are indexes into
 // Network.initial.
 type arc struct {
-	source      int32 // account index, or the constant outside for an arc that carries a score of 0
+	source      int32 // account index; the value "outside" makes the arc carry a score of 0
 	destination int32
 	weight      float64
 }

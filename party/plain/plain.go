@@ -38,13 +38,13 @@ import (
 // Result holds the scores of one bank.
 type Result struct {
 	Bank     string
-	Scores   []ledger.Score // sorted by account id
+	Scores   []ledger.Score // one score per account, sorted by account id
 	Dropped  []int          // ascending ledger indexes of the incoming edges removed by matching
 	Matching ledger.Matching
 
-	// Ranges holds, for each account, the interval in which the bank knows its alert value to lie
-	// after alert selection. The unit is 2^-[ladder.Fraction]; see [ledger.Rules.AlertScale] for
-	// alert values. Ranges is nil unless Options.AlertShare is set.
+	// Ranges holds the bounds that alert selection reveals to the bank for each account's alert
+	// value (see [ledger.Rules.AlertScale]). The unit is 2^-[ladder.Fraction]. Ranges is nil unless
+	// Options.AlertShare is set.
 	Ranges []ladder.Range
 }
 
@@ -65,9 +65,9 @@ type Options struct {
 	Seed      uint64  // seed of the noise generator
 	OpenShare float64 // fraction of each bank's accounts that get a joint score, or 0 for all; see [Select]
 
-	// AlertShare limits the release of joint scores to each bank's highest-ranked accounts (its
-	// alerts), as in protocol 6. It is the maximum fraction of accounts, or 0 for no limit. It must
-	// not be combined with Noise or OpenShare.
+	// AlertShare is the maximum fraction of each bank's accounts that get a joint score, or 0 for
+	// no limit. As in protocol 6, the highest-ranked accounts (the alerts) are chosen. AlertShare
+	// must not be combined with Noise or OpenShare.
 	AlertShare float64
 }
 
@@ -84,7 +84,7 @@ func (n *Network) Run(o Options) []Result {
 		r := Result{Bank: l.Bank, Dropped: n.dropped[i], Matching: n.matched[i]}
 		r.Scores = slices.Grow(r.Scores, len(l.Accounts))
 		matched := l.Without(r.Dropped)
-		if n.banks != nil { // only networks built by Join omit the private parts of the initial scores
+		if n.banks != nil { // Join omitted the private parts of the initial scores, so add them now
 			for j, private := range Private(matched, o) {
 				values[j] += private
 			}

@@ -42,8 +42,9 @@ func (r *accept) Next(party.Inbox) (party.Round, error) {
 	return &scores{agreed: r.agreed}, nil
 }
 
-// Unaccepted returns the matching result and true if m is a member's machine in the accept round.
-// From protocol 5 on, sessions stop there when the banks' data differ too much.
+// Unaccepted reports whether m is a member's machine in the accept round, and if so returns the
+// matching result. From protocol 5 on, a session stops in that round if the banks' data differ too
+// much.
 func Unaccepted(m *party.Machine) (ledger.Matching, bool) {
 	if r, ok := m.Round().(*accept); ok && r.self >= 0 {
 		return r.report.Matching, true

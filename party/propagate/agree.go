@@ -92,7 +92,9 @@ func (r *agree) Verify(message party.Message, data []byte) error {
 	if message.To == message.From {
 		return nil
 	}
-	if message.To != party.Everybody { // a peer's transaction tags, which normally go to the plan's collector instead
+	// A private message holds a peer's transaction tags. These normally go to the plan's collector
+	// instead of to Verify.
+	if message.To != party.Everybody {
 		return r.checkTags([]tagPart{{tags: data}})
 	}
 	theirs, err := schema.Decode[schema.Announcement](data, maxAnnouncement)

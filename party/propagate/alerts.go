@@ -21,7 +21,7 @@ import (
 
 const (
 	factorBits = 40 // fractional bits of scale.factor
-	limitBits  = 20 // scale.factor and scale.base represent at most 2^limitBits, which bounds alert values
+	limitBits  = 20 // the coefficients in a scale are capped at 2^limitBits, which bounds alert values
 	// A packed plaintext is this many bits shorter than N: 80 for statistical security, and 4
 	// because masks are below N/t, with t ≤ 15.
 	maskBits = 84
@@ -36,9 +36,9 @@ func (s *setup) alertValueBits() int { return Rules(s.Manifest).AlertBits() + la
 // scale holds the coefficients that map an account's encrypted value y to its alert value, base +
 // factor·y. The zero scale prevents an account from becoming an alert.
 type scale struct {
-	base   uint64  // in units of 2^-ladder.Fraction
-	factor uint64  // in units of 2^-factorBits; the flow method uses a factor of 1
-	slope  float64 // like factor, but applies to the joint value before agreed.scaled converts it to y
+	base   uint64  // constant term, in units of 2^-ladder.Fraction
+	factor uint64  // multiplier of y, in units of 2^-factorBits; the flow method multiplies by 1
+	slope  float64 // multiplier of the unscaled joint value; see agreed.scaled
 }
 
 // scaleOf returns the alert value coefficients for one of this party's accounts.
@@ -57,8 +57,8 @@ func (a *agreed) scaleOf(account int) scale {
 	return scale{uint64(math.Ldexp(base, ladder.Fraction)), factor.Uint64(), slope}
 }
 
-// addBases homomorphically adds each account's scale.base to v, producing alert values. Element i
-// of v belongs to the account at index first+i in the shuffled order.
+// addBases completes the encrypted alert values in v by adding each account's scale.base. The
+// elements of v follow the shuffled account order, starting at index first.
 func (a *agreed) addBases(v *modular.Vector, first int) *modular.Vector {
 	bases := make([]*big.Int, v.Len())
 	for i := range bases {

@@ -14,8 +14,9 @@ type sourceCollector struct {
 	sources *modular.Buffer // this party's scores (omitted in the first iteration), then the peers' scores
 }
 
-// newSourceCollector allocates a collector for this party's scores and receive[i] scores from each
-// peer i. If step is 0, this party's scores are omitted, because it still has them in plaintext.
+// newSourceCollector allocates a collector for this party's and its peers' scores. Peer i sends
+// receive[i] scores. If step is 0, the party's own scores are omitted, because they are still
+// available in plaintext.
 func newSourceCollector(s *setup, step int, receive []int) *sourceCollector {
 	c := &sourceCollector{setup: s, first: make([]int, s.n), count: make([]int, s.n)}
 	if step > 0 {

@@ -10,8 +10,9 @@ import (
 )
 
 // alertState is the state shared by the rounds that select alerts, from the deal round to the
-// release round. Their secret-shared vectors have one element per account, grouped by bank (the
-// owner) in roster order. An account's index in its owner's shuffled order is called its position.
+// release round. The secret-shared vectors have one element per account, grouped by bank in roster
+// order. An account's bank is called its owner, and its index in the owner's shuffled order is
+// called its position.
 type alertState struct {
 	*agreed
 	sharing ladder.Sharing
@@ -28,8 +29,8 @@ func (c *alertState) ownerSlice(owner int, v ladder.Vector) ladder.Vector {
 	return v.Slice(c.starts[owner], c.starts[owner+1])
 }
 
-// dealingPlan returns the plan of a round in which each member i < dealers secret-shares a vector
-// of size(i) bytes per bit plane.
+// dealingPlan returns the plan of a round in which members 0 to dealers-1 each secret-share a
+// vector. Member i's vector has size(i) bytes per bit plane.
 func (c *alertState) dealingPlan(name string, about party.About, dealers int, size func(dealer int) int) party.Plan {
 	plan := party.Plan{Name: name, About: about, Phase: Comparison, Rest: c.roundsAfter(name)}
 	for from := range dealers {
@@ -53,11 +54,11 @@ func (c *alertState) share(s *party.Secrets, secret ladder.Vector, yield func(pa
 // Verify accepts any data, because every byte string of the planned length is a valid share.
 func (c *alertState) Verify(party.Message, []byte) error { return nil }
 
-// deal is the round that secret-shares, bit by bit, the t+1 terms that sum to each alert value,
-// where t is the key's threshold; see PROTOCOL.md, section 4.5. The bank that owns the account
-// shares term 0, the masked value. The j-th of the t members that masked the value shares term j,
-// the negation of its own mask for that value. The sum is modulo 2^alertValueBits, and includes a
-// carry of at most t from the lower bits.
+// deal is the round that secret-shares the terms of each alert value, bit by bit; see PROTOCOL.md,
+// section 4.5. An alert value is the sum of t+1 terms, where t is the key's threshold. The
+// account's bank shares term 0, the masked value. The t members that masked the value share terms 1
+// to t, which are their negated masks. The sum is modulo 2^alertValueBits, and includes a carry of
+// at most t from the lower bits.
 type deal struct {
 	*alertState
 	transcript [32]byte // transcript hash before the mask round, used to rederive the masks
@@ -76,8 +77,8 @@ func newDeal(masks *decryption, plaintexts []*big.Int) *deal {
 	return &deal{c, masks.transcript}
 }
 
-// termsSize returns the combined size, in bytes per bit plane, of the first few terms that dealer
-// shares in this round. The terms argument specifies how many.
+// termsSize returns the combined size of dealer's terms with indexes in [0, terms), in bytes per
+// bit plane.
 func (r *deal) termsSize(dealer, terms int) (size int) {
 	for j := range terms {
 		size += r.alertValueBits() * r.size(r.helpedOwner(dealer, j))
@@ -141,7 +142,7 @@ func (r *deal) Next(in party.Inbox) (party.Round, error) {
 type add struct {
 	*alertState
 	bit     int
-	circuit ladder.Circuit // zero for an auditor
+	circuit ladder.Circuit // state of the adder circuit; zero for an auditor
 }
 
 func addName(bit int) string { return fmt.Sprintf("add.%d", bit) }

@@ -22,9 +22,9 @@ type comparison struct {
 	orders   [][]uint32         // ledger entries shared with each member, in tag order
 }
 
-// tagPart is a chunk of a member's tag message. The field first is the index in that message of the
-// chunk's first tag.
+// tagPart is a chunk of a member's tag message.
 type tagPart struct {
+	// first is the index of the chunk's first tag within the message.
 	first int
 	tags
 }

@@ -17,8 +17,8 @@ import (
 // ciphertexts. See PROTOCOL.md, section 3.4.
 type decryption struct {
 	*agreed
-	// transcript is the hash to which the decryption proofs are bound. It is the transcript hash
-	// from before the round named final or, with alert_share, before the mask round.
+	// transcript is the transcript hash to which the decryption proofs are bound. It is taken
+	// before the "final" round, or before the "mask" round if alert_share is set.
 	transcript  [32]byte
 	packed      [][]byte      // each owner's packed ciphertexts modulo N, encoded
 	decryptedBy [][]party.Set // members that have sent partial decryptions, indexed by owner and block
@@ -42,7 +42,8 @@ func (o *decryption) length(owner int) int { return len(o.packed[owner]) / o.res
 // block returns the range [from, to) of owner's ciphertexts in block b.
 func (o *decryption) block(owner, b int) (from, to int) {
 	length := o.length(owner)
-	if opensOnlyAlerts(o.Manifest) { // one block, so that the members that masked the ciphertexts also decrypt them
+	// Use a single block, so that the members that masked the ciphertexts also decrypt them.
+	if opensOnlyAlerts(o.Manifest) {
 		return min(b, 1) * length, length
 	}
 	return b * length / (o.n - 1), (b + 1) * length / (o.n - 1)
@@ -88,7 +89,7 @@ func (o *decryption) count(owner int, blocks []int) int {
 	return sum
 }
 
-// after returns the state that results when every member outside the absent set has decrypted its
+// after returns the next state, in which the members that are not absent have decrypted their
 // assigned blocks.
 func (o *decryption) after(absent party.Set) *decryption {
 	next := *o

@@ -32,9 +32,9 @@
 //
 // Between scores rounds, every party updates its accounts under encryption, with one
 // multi-exponentiation per account: E(new) = E(old)^(w_0) · ∏ E(source j)^(w_j). The weights are
-// integers. For an account with income they sum to 2^weight_bits, so the new score is an exact
-// weighted mean and never exceeds 1. A party also sends its encrypted scores to itself, so that
-// they survive a restart.
+// integers. With the flow method, they sum to 2^weight_bits for an account with income. The new
+// score is thus an exact weighted mean and, without noise, never exceeds 1. A party also sends its
+// encrypted scores to itself, so that they survive a restart.
 //
 // # What a bank learns
 //

@@ -72,7 +72,8 @@ func (s *setup) pack(v *modular.Vector) *modular.Vector {
 	return v.Horner(s.perCiphertext, s.slotBits)
 }
 
-// Release returns the round without the previous step's scores, so that they can be freed.
+// Release returns a copy of r that omits the previous step's scores, so that their memory can be
+// freed.
 func (r *final) Release() party.Round { return &final{agreed: r.agreed} }
 
 // Verify checks that the ciphertexts or residues in data are invertible.

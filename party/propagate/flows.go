@@ -31,7 +31,7 @@ type flows struct {
 
 type income struct {
 	account uint32
-	source  uint32       // payer's source index (see flows), or the constant outside
+	source  uint32       // payer's source index (see flows), or the placeholder "outside"
 	amount  fixed.Amount // amount converted to a weight by setup.weight
 }
 
@@ -69,8 +69,8 @@ func (s *setup) buildFlows(m ledger.Matching, orders [][]uint32) []flows {
 		}
 		f.incomes = s.incomes(m, z)
 		// The order of an account's incomes breaks ties when weights are rounded. From protocol 5
-		// on, they are sorted before renumbering, which gives ledger order. Protocol 4 sorts them
-		// afterwards, so the order depends on the session's tags.
+		// on, incomes are sorted before renumbering, which gives ledger order. Protocol 4 sorts
+		// after renumbering, so the order depends on the session's tags.
 		if reconciles(s.Manifest) {
 			f.arrange(s.accounts())
 			f.renumber(s.accounts(), numbers)
@@ -82,9 +82,9 @@ func (s *setup) buildFlows(m ledger.Matching, orders [][]uint32) []flows {
 	return periods
 }
 
-// sourcesOf returns, for each period, the accounts whose scores this party and a peer exchange,
-// numbered as in [ledger.Ledger.Numbers]. Both banks derive the same order, by scanning their
-// matched edges in tag order and listing each account when it first appears.
+// sourcesOf lists, for each period, the accounts whose scores are exchanged with a peer. Accounts
+// are numbered as in [ledger.Ledger.Numbers]. Both banks scan their matched edges in tag order and
+// list each account when it first appears, so they derive the same order.
 func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 	type use struct{ period, source uint32 }
 	byPeriod := make([][]uint32, s.Manifest.Periods)
@@ -152,7 +152,7 @@ func (f *flows) renumber(accounts int, numbers []uint32) {
 }
 
 // arrange sorts f.incomes by account and source, and computes f.offsets. It merges incomes with the
-// same account and source, unless the source is the placeholder outside.
+// same account and source, unless the source is "outside".
 func (f *flows) arrange(accounts int) {
 	parallel.Sort(f.incomes, func(a, b income) int {
 		if x, y := uint64(a.account)<<32|uint64(a.source), uint64(b.account)<<32|uint64(b.source); x != y {

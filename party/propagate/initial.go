@@ -56,7 +56,9 @@ func (s *setup) embed(count int, plaintext func(i int) uint64) *modular.Vector {
 func splitSums(sums modular.Sums, initial []uint64) (own []*big.Int, foreign modular.Sums) {
 	foreign.Offsets = []int{0}
 	for row := range sums.Rows() {
-		var high, low uint64 // cannot overflow: scores fit in 53 bits and a row's total weight in 65
+		// The 128-bit sum cannot overflow, because a score fits in 53 bits and a row's total weight
+		// fits in 65 bits.
+		var high, low uint64
 		for i := sums.Offsets[row]; i < sums.Offsets[row+1]; i++ {
 			source, weight := sums.Index[i], sums.Weights[i]
 			if int(source) >= len(initial) {

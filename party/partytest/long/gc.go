@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Tests have small heaps and spend about a sixth of their time on garbage collection, so init
-// raises GOGC, as .ci/run does, for binaries started by go test and their children. It does nothing
-// for benchmarks, under the race detector, or if GOGC is already set.
+// init raises GOGC, as .ci/run does, because tests have small heaps and spend about a sixth of
+// their time collecting garbage. It affects binaries started by go test, and their child processes.
+// It does nothing for benchmarks, under the race detector, or if GOGC is already set.
 func init() {
 	const percent = 400
 	byGoTest := slices.Contains(os.Args, "-test.paniconexit0")
@@ -19,5 +19,5 @@ func init() {
 		return
 	}
 	debug.SetGCPercent(percent)
-	_ = os.Setenv("GOGC", strconv.Itoa(percent)) // fails only for an invalid name
+	_ = os.Setenv("GOGC", strconv.Itoa(percent)) // the name and the value are both valid
 }

@@ -9,7 +9,7 @@ import (
 	"os"
 	"testing"
 
-	_ "riskprop/party/partytest/hermetic" // most tests get their isolation through this import
+	_ "riskprop/party/partytest/hermetic" // isolates importing tests from the user's environment
 )
 
 // Enabled reports whether slow tests run in full.

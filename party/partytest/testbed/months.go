@@ -58,7 +58,7 @@ const (
 	MonthTransactions = "id_source,bank_source,id_destination,bank_destination,amount\n"
 )
 
-// BeginAttempt starts every member's machine for the given attempt at the session for terms.Month.
+// BeginAttempt starts the given attempt for terms.Month by creating each member's machine.
 func (s *Sessions) BeginAttempt(terms config.Terms, attempt int) {
 	s.T.Helper()
 	id, roster := client.MonthTerms(terms).SessionOf(attempt), s.Consortium.Roster()

@@ -23,7 +23,7 @@ type Sessions struct {
 	Consortium *config.Consortium
 	Log        *partytest.Log
 	readers    []*partytest.Reader
-	altInput   bool // use a different input digest, which changes everything the members send
+	altInput   bool // whether to use a different input digest, so that the transcript diverges
 
 	// Alter maps a member's name to a function that tampers with its messages; see
 	// [partytest.Cheat].
@@ -65,8 +65,8 @@ func (s *Sessions) Run() *config.Session {
 		"delta: 0.5\ndeadline: 2026-12-31T18:00:00Z\nrules: reference\n")
 }
 
-// begin creates a machine and a reader for each member. It calls the function first to get the
-// member's initial round and input digest.
+// begin creates a machine and a reader for each member. The callback supplies the member's initial
+// round and input digest.
 func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, [32]byte, error)) {
 	s.T.Helper()
 	s.readers = nil
