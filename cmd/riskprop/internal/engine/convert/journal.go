@@ -146,8 +146,8 @@ func (j *journal) drop(outcome int, condition func(payment) bool) {
 	}
 }
 
-// period returns the date range that [Record.Daily] covers. The range is a single day if the input
-// has period numbers instead of days, or if it would exceed a year.
+// period returns the date range that [Record.Daily] covers. It returns a single day if the range
+// exceeds a year, or if the input has period numbers instead of days.
 func (j *journal) period() cell.Span {
 	s := j.counted
 	if !j.window.Start.IsZero() {
@@ -190,9 +190,9 @@ func (j *journal) longestGap() (gap cell.Span) {
 	return gap
 }
 
-// withinMargin reports whether there are payments and none is more than c.Margin days outside the
-// configured date range. This distinguishes a month without payments from an export of the wrong
-// month. It returns false if time.start is unset.
+// withinMargin reports whether all payments lie within c.Margin days of the configured date range.
+// This distinguishes a month without payments from an export of the wrong month. It returns false
+// if the journal is empty or time.start is unset.
 func (j *journal) withinMargin(c calendar) bool {
 	return !c.Start.IsZero() && len(j.payments) > 0 && !slices.ContainsFunc(j.payments, func(p payment) bool {
 		first, last := c.near(p.day)

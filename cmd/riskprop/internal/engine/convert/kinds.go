@@ -8,15 +8,15 @@ type kind struct {
 	name            string
 	suspect         bool // name suggests a reversal, but the mapping has no reversal conditions
 	cashIn, cashOut bool
-	// Rows without a payer are counted in withoutPayer if treated as income, or in takenAsCash if
-	// assumed to be cash because cash.in is unset.
+	// These fields count rows that have no payer. withoutPayer counts the rows treated as income.
+	// takenAsCash counts the rows treated as cash because cash.in is unset.
 	withoutPayer, takenAsCash int
 }
 
 // kindTable assigns indices to transaction kinds. Kind 0 is unnamed.
 type kindTable struct {
 	list    []kind
-	indices map[kind]uint16 // index into list; the keys' row counters are zero
+	indices map[kind]uint16 // maps a kind, with its counters set to 0, to its index in list
 }
 
 func newKindTable() *kindTable {

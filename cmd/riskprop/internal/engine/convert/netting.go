@@ -24,7 +24,7 @@ const (
 	debited   entryFlags = 1 << iota // row from the payer's statement; the payee's statement may also list it
 	reverses                         // reversal of a payment from source to destination
 	eitherWay                        // the reversed payment may be in either direction
-	orSwapped                        // like eitherWay, but source to destination is tried first
+	orSwapped                        // the opposite direction is tried if the reversal matches no payment
 	notCash                          // income that has no payer but is not a cash deposit
 )
 
@@ -33,7 +33,7 @@ type payment struct {
 	booking
 	amount money
 	count  uint32 // number of individual payments left after netting
-	rows   uint32 // number of input rows left after netting; at least 1
+	rows   uint32 // number of input rows left after netting; at least 1, except in periodSums.margin
 }
 
 // pair returns a key for b's two accounts that is independent of direction.
@@ -85,8 +85,8 @@ func addUpSorted(payments []payment) []payment {
 	return sums
 }
 
-// collect appends p to payments. It aggregates a full slice before growing it, so memory use
-// depends on the number of distinct bookings rather than rows.
+// collect appends p to payments. If the slice is full, collect first merges payments with the same
+// booking key. Memory use thus depends on the number of keys rather than rows.
 func collect(payments []payment, p payment) []payment {
 	if len(payments) == cap(payments) {
 		payments = addUp(payments, byPair)
@@ -98,8 +98,8 @@ func collect(payments []payment, p payment) []payment {
 }
 
 // nextCapacity returns the capacity to which append would grow a slice of payments. The exact value
-// affects the output: it determines when collect sorts the payments, and a warning lists bank codes
-// in the order in which learnCodes finds them there.
+// affects the output, because it determines when collect sorts the payments. That changes the order
+// in which learnCodes finds bank codes, and a warning lists them in that order.
 func nextCapacity(size, needed int) int {
 	if needed > 2*size {
 		size = needed
@@ -114,7 +114,7 @@ const (
 	// settlementDays is the maximum number of days between a payment's dates in the payer's and
 	// payee's statements.
 	settlementDays = 5
-	// maxLookBack limits how many bookings between two accounts are searched for a match.
+	// maxLookBack limits how many payments between two accounts are searched for a match.
 	maxLookBack = 1000
 )
 
@@ -131,8 +131,8 @@ type netter struct {
 	bothWays       tally   // reversals that match payments in both directions equally well
 }
 
-// upTo returns the latest maxLookBack payments, or fewer, whose day is at most last. The slice pair
-// must be sorted by day.
+// upTo returns the payments dated on or before the given day, limited to the latest maxLookBack.
+// The input must be sorted by day.
 func upTo(pair []payment, last cell.Day) []payment {
 	end := sort.Search(len(pair), func(i int) bool { return pair[i].day > last })
 	return pair[max(0, end-maxLookBack):end]
@@ -171,8 +171,8 @@ func (n *netter) dropMirrored(pair []payment) {
 	match(days, false)
 }
 
-// deduct reduces p's amount by m and its count by count, and updates the netted totals. p keeps at
-// least one row to account for any remaining amount.
+// deduct subtracts m from p.amount and count from p.count, and updates the netted totals. p.rows
+// stays at least 1, so that any remaining amount belongs to a row.
 func (n *netter) deduct(p *payment, m money, count uint32) {
 	rows := min(count, p.rows-1)
 	p.amount -= m

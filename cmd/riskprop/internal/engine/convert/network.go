@@ -11,7 +11,7 @@ import (
 )
 
 // network is a compact in-memory representation of the input tables. Its methods implement the
-// conversion steps that involve several components.
+// conversion steps that need several of its fields.
 type network struct {
 	mapping    *config.Map // settings shared by all tables; per-format settings are in layouts
 	layouts    layouts
@@ -213,7 +213,7 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 		}
 	}
 	for _, p := range j.payments {
-		if !j.window.covers(p.day) { // still needed for margin.csv and adjacent.csv
+		if !j.window.covers(p.day) { // the payment is kept for margin.csv and adjacent.csv
 			j.totals.move(outcomeOutside, p.rows, p.amount)
 		}
 	}

@@ -94,7 +94,8 @@ func (o order) sort(payments []payment) {
 	}
 }
 
-// distribute groups payments by the byte (key-low)>>shift, and returns the bounds of these buckets.
+// distribute groups payments into 256 buckets and returns the buckets' bounds. A payment goes into
+// bucket (key-low)>>shift.
 func (o order) distribute(payments []payment, low uint64, shift int) (bounds [257]int) {
 	digit := func(at int) int { return int((o.key(&payments[at]) - low) >> shift) }
 	for at := range payments {

@@ -74,7 +74,7 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 	return disk.Output{Dir: dir, Private: true}.Write(list...)
 }
 
-// countingWriter adds the number of bytes that it writes to count.
+// countingWriter is an io.Writer that keeps a running total of bytes written in *count.
 type countingWriter struct {
 	to    io.Writer
 	count *int64

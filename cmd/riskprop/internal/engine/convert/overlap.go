@@ -6,8 +6,9 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 )
 
-// daySums holds two checksums for each day (modulo 512) in a file: one for cash deposits and one
-// for other payments. They detect overlapping files when transaction ids cannot.
+// daySums holds a file's daily checksums, indexed by day modulo 512. Each day has one for cash
+// deposits and one for other payments. The checksums detect overlapping files without relying on
+// transaction ids.
 type daySums [2 * 512]uint64
 
 // origin describes the first file in which a daily checksum was seen.

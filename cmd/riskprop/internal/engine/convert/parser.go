@@ -84,8 +84,8 @@ func (p *paymentParser) namesTwoAccounts() bool {
 	return false
 }
 
-// statementSides sets pay's accounts from a statement row and reports whether it is a cash
-// withdrawal. For cash, any counterparty is ignored, and the row's direction distinguishes deposits
+// statementSides sets pay's accounts from a statement row and reports whether the row is a cash
+// withdrawal. In a cash row, the counterparty is ignored, and the direction distinguishes deposits
 // from withdrawals.
 func (p *paymentParser) statementSides(pay *payment) (paidOut bool) {
 	k := &p.kinds.list[pay.kind]

@@ -20,9 +20,9 @@ type periodSums struct {
 	adjacent []payment // interbank payments dated just outside the configured date range
 }
 
-// assign aggregates payments and withdrawals by period, or by day if s.daily is set, dropping any
-// outside the configured date range. It also copies an interbank payment to s.margin for each other
-// period that is within s.calendar.Margin days of it.
+// assign aggregates payments and withdrawals by period, or by day if s.daily is set. It drops those
+// outside the configured date range. If an interbank payment lies within s.calendar.Margin days of
+// another period, assign also adds it to s.margin for that period.
 func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 	c := s.calendar
 	kept := s.payments[len(s.adjacent):][:0]

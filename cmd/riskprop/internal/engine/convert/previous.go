@@ -33,8 +33,8 @@ type Alarm struct {
 // reconcile computes the Record for bank. If previous names a folder, it compares the result with
 // last month's Record there.
 //
-// If invited is set, the members' bank codes come from an invitation. A bank that no longer has a
-// code has then left the consortium, so a change in its share of the payments raises no alarm.
+// If invited is set, the members' bank codes come from an invitation. In that case a bank without a
+// code has left the consortium, so a change in its share of the payments raises no alarm.
 func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record, error) {
 	if previous == "" {
 		return n.measure(bank, newIndex()), nil
@@ -88,12 +88,12 @@ func readPrevious(dir string) (*Record, *index, error) {
 
 // Factors by which a figure may change between months without raising an alarm.
 const (
-	volumeFactor = 1.3 // for rows per day, and the share of accounts also seen last month
-	shareFactor  = 2   // for amounts per row, and the shares of cash and of each bank
+	volumeFactor = 1.3 // applies to rows per day, and to the share of accounts also seen last month
+	shareFactor  = 2   // applies to amounts per row, and to the shares of cash and of each bank
 )
 
-// differ reports whether the larger of a and b, reduced by three standard errors, exceeds factor
-// times the smaller.
+// differ reports whether a and b differ by more than factor. To allow for chance, it first reduces
+// the larger value by three standard errors.
 func differ(a, b Figure, factor float64) bool {
 	if a.Value < b.Value {
 		a, b = b, a
@@ -127,8 +127,9 @@ func (r *Record) compare(before *Record) {
 		was, is := before.covered(), r.covered()
 		if days-is > 1.5*(float64(len(before.Daily))-was)+2+days*days/max(days, floats.Sum(before.Daily)) {
 			cause := "the export lacks a file, sheet or partition, or is of another month, or day and month are swapped"
-			// Mention the month lengths only if the number of days covered has not fallen. Other
-			// alarms keep their text, because a reworded alarm would have to be accepted again.
+			// Mention the month lengths only if the number of days covered has not fallen.
+			// Otherwise keep the text unchanged, because a user must accept an alarm again if its
+			// text changes.
 			if is >= was {
 				cause += fmt.Sprintf(" (this month has %d days, and last month had %d)", len(r.Daily), len(before.Daily))
 			}
@@ -168,8 +169,8 @@ func (r *Record) covered() float64 {
 	return float64(floats.Count(func(rows float64) bool { return rows > least }, r.Daily))
 }
 
-// isTrend reports whether the daily row counts changed gradually between two months. A faulty
-// export instead causes a sudden jump, where two adjacent weeks differ about as much as the months
+// isTrend reports whether the daily row counts changed gradually between two months. A sudden jump
+// suggests a faulty export. In a jump, two adjacent weeks differ about as much as the two months
 // do.
 func isTrend(before, now []float64) bool {
 	const week = 7
@@ -186,8 +187,8 @@ func isTrend(before, now []float64) bool {
 	return true
 }
 
-// causeOfRows returns the likely cause of a change in the row count, based on which total changed
-// most.
+// causeOfRows returns the likely cause of a change in the number of kept rows. It looks at which
+// other outcome's row count changed most.
 func (r *Record) causeOfRows(before *Record) (cause string) {
 	largest := -1.0
 	for fate, text := range []string{

@@ -16,8 +16,8 @@ func (p progress) part(activity string, i, parts int) progress {
 	return progress{p.show, activity, p.percent(i, parts), p.percent(i+1, parts)}
 }
 
-// report displays the overall percentage reached when this step is done/all complete. Pass all = 0
-// if the total is unknown.
+// report displays the overall percentage. The fraction done/all is the progress within this step.
+// Pass all = 0 if the total is unknown.
 func (p progress) report(done, all int) { p.show(p.activity, p.percent(done, all)) }
 
 func (p progress) percent(done, all int) int {

@@ -31,7 +31,8 @@ func (n *network) watch(row *cursor) {
 	row.used = slices.Concat(row.used, fields)
 }
 
-// watchCodes records and returns the fields that hold branch codes for the given account columns.
+// watchCodes finds the fields that hold branch codes for the given account columns. It stores them
+// in c.codes and returns their indexes.
 func (c *cursor) watchCodes(accounts ...int) (fields []int) {
 	for _, column := range accounts {
 		c.codes[column] = sniff.CodeFields(c.Header, c.Binding, column)

@@ -2,8 +2,8 @@ package convert
 
 import "riskprop/party/parallel"
 
-// shards indexes rows by hash, using about 22 bytes per row. It consists of 256 open-addressing
-// hash tables, so that growing it can be done in parallel and copies only a few tables at a time.
+// shards indexes rows by hash, using about 22 bytes per row. It is split into 256 open-addressing
+// hash tables, so that the tables can grow in parallel and few are copied at a time.
 type shards [256]shard
 
 type shard struct {
@@ -11,8 +11,8 @@ type shard struct {
 	used  int
 }
 
-// home returns the first slot to probe for key. It is the same for all rows with one transaction
-// id, so finding related rows causes no extra cache miss.
+// home returns the first slot to probe for key. Rows with the same transaction id share this slot,
+// so finding related rows causes no extra cache miss.
 func (s *shard) home(key uint64) int { return int((key >> 32) * uint64(len(s.slots)) >> 32) }
 
 // touch prefetches the first slots to be probed for key into the CPU cache.

@@ -21,7 +21,7 @@ import (
 // layout describes one table format and holds the state accumulated while reading such tables.
 type layout struct {
 	config.Source
-	preset string // the name of the mapping, if it is built in
+	preset string // name of the built-in mapping in use, if any
 	clock  cell.Clock
 	kindOf map[string]uint16
 	sides  [2]int // number of statement rows that are credits [0] and debits [1]

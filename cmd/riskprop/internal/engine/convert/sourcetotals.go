@@ -56,7 +56,7 @@ const sourceFactor = 1.5
 // compareSources raises an alarm for each source that has vanished or changed sharply. A vanished
 // source is treated as renamed if a new one has similar row counts and amounts.
 func (r *Record) compareSources(before *Record) {
-	if len(before.Sources) == 1 && len(r.Sources) <= 1 { // the overall comparison covers a single source
+	if len(before.Sources) == 1 && len(r.Sources) <= 1 { // with one source, comparing the overall totals is enough
 		return
 	}
 	added := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Sources)),

@@ -61,8 +61,8 @@ type totals struct {
 	source  *sourceTotal // totals for the current file's source
 }
 
-// addWritten adds number to t as it appears in the export, with its sign and without currency
-// conversion. It increments t.rows if number has more than four decimal places.
+// addWritten adds an exported amount to t, with its sign and without currency conversion. It uses
+// t.rows to count the amounts that were rounded to four decimal places.
 func (t *total) addWritten(number tabular.Number) {
 	m, _ := toMoney(number, config.OneRate) // 0 on overflow, which shows up as a control sum mismatch
 	signed, rounded := int64(m), 0
@@ -129,9 +129,9 @@ type Record struct {
 	// unknown or span more than a year.
 	Daily   []float64         `json:"daily"`
 	Figures map[string]Figure `json:"figures"`
-	Alarms  []Alarm           `json:"alarms"` // nil without --previous
+	Alarms  []Alarm           `json:"alarms"` // suspicious differences from last month; nil without --previous
 
-	Sources map[string]SourceRecord `json:"sources,omitempty"` // set if the mapping declares sources
+	Sources map[string]SourceRecord `json:"sources,omitempty"` // totals by source, if the mapping declares sources
 	Caveats []Caveat                `json:"caveats,omitempty"`
 	Written Written                 `json:"written"`
 }
@@ -146,7 +146,7 @@ type Written struct {
 // report shows it at the top.
 type Caveat struct {
 	Kind    string `json:"kind"`
-	Message string `json:"message"` // contains no account ids
+	Message string `json:"message"` // description of the problem, without account ids
 }
 
 func (t *totals) record() *Record {

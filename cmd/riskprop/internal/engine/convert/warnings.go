@@ -232,7 +232,8 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 }
 
 // warnOfLayout warns if all rows of l have the same direction or the same suspicious time of day.
-// Unless isSource is set, it also warns if rows name only one account.
+// If the mapping declares no sources (isSource is false), it also warns if rows name only one
+// account.
 func (out *notes) warnOfLayout(l *layout, isSource bool) {
 	of := ""
 	if isSource {
@@ -271,8 +272,8 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited 
 			count++
 			first = cmp.Or(first, a.id)
 		} else if cell.IsDigit(c.Code[0]) || len(banks.directory.offices) == 0 {
-			// An alphabetic code needs no warning if the mapping lists BICs: had the code belonged
-			// to a member, it would have matched the start of that member's BIC.
+			// If the mapping lists BICs, an unknown alphabetic code needs no warning. A member's
+			// code would have matched the start of its BIC.
 			unknown[banks.names[a.bank]] = true
 		}
 	}
@@ -291,9 +292,9 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable, invited 
 	}
 }
 
-// warnOfOddIDs warns about accounts without an IBAN if the exporting bank otherwise uses IBANs.
-// Such an account at the exporting bank may really be an external one whose bank column was empty.
-// At another member, it will probably not match the id that the member uses.
+// warnOfOddIDs warns about accounts without an IBAN if the exporting bank otherwise uses IBANs. If
+// such an account is attributed to the exporting bank, it may really be an external account whose
+// bank column was empty. If it belongs to another member, that member probably uses a different id.
 func (out *notes) warnOfOddIDs(banks *bankTable, accounts *accountTable) {
 	ibans := 0
 	odd := tally{}

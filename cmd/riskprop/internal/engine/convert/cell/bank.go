@@ -93,7 +93,7 @@ type CodeForm uint8
 
 // Bank code forms, from most to least specific.
 const (
-	NationalCode CodeForm = iota // such as a sort code
+	NationalCode CodeForm = iota // a national bank code, such as a sort code
 	BranchBIC
 	HeadOfficeBIC
 	NoCode // a bank name or US routing number
