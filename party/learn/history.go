@@ -52,7 +52,7 @@ type History struct {
 // report is a label that marks an account as a positive training example.
 type report struct {
 	label string
-	month int // index in History.months: the month of date or, if undated, the first to list the report
+	month int // index of the report's month in History.months, or -1; see NewHistory
 	date  ledger.Date
 }
 
@@ -71,7 +71,7 @@ func (m Month) reports(k int, more []string) map[string][]report {
 	for id, dates := range m.Labels.Reports {
 		label := cmp.Or(m.Labels.ByID[id], ledger.Reported)
 		for _, date := range dates {
-			if date != m.Labels.Dates[id] { // the loop over ByID handles the label dated Labels.Dates[id]
+			if date != m.Labels.Dates[id] { // skip the report that the first loop already handled
 				reports[id] = append(reports[id], report{label, k, date})
 			}
 		}
@@ -142,9 +142,9 @@ type placement struct {
 	hash     idHash
 }
 
-// assignMonth sets a dated report's month to the one that covers its date, or to -1 if none does.
-// If several do, it picks the one where the date is furthest inside the date range. It also adds id
-// to h.current if r, dated or not, applies to the last month.
+// assignMonth sets r.month to the month that covers r.date, or to -1 if none does. If months
+// overlap, it picks the one in which the date is furthest from either end. An undated report keeps
+// its month. If r applies to the last month, assignMonth also adds id to h.current.
 func (h *History) assignMonth(id string, r *report) error {
 	if r.date != 0 {
 		r.month = -1

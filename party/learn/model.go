@@ -27,7 +27,7 @@ type Model struct {
 	Experience []*Experience  `json:"experience"` // other banks' experience files in use
 	Checked    bool           `json:"checked"`    // whether Experience was validated on the bank's reports
 
-	repeats []repeat // empty if Reported is 0
+	repeats []repeat // the trained ensemble; empty if Reported is 0
 }
 
 // repeat is one repetition of cross-validation, with one model per fold.
@@ -82,10 +82,10 @@ func (m *Model) logOddsOf(list []example) []float64 {
 // logOdds returns the log-odds of being reported for the examples at(0) to at(n-1). Each result is
 // a weighted mean of two estimates.
 //
-// One estimate comes from this bank's trees and its regression on standardized features. Its weight
-// rises from 1/4 to 1/2 with this bank's fraction of all reports, but is 0 if the bank has none.
-// The other averages all banks' regressions on profiles (see example.profile), weighted by report
-// count, with other banks' counts capped at maxWeight.
+// The first estimate comes from this bank's trees and its regression on standardized features. Its
+// weight rises from 1/4 to 1/2 with this bank's fraction of all reports, but is 0 if the bank has
+// none. The second is the mean of all banks' regressions on profiles (see example.profile). Each
+// bank is weighted by its report count. Other banks' counts are capped at maxWeight.
 func (m *Model) logOdds(n int, at func(i int) example) []float64 {
 	total, pooled := float64(m.Reported), make([]float64, m.profileWidth())
 	for _, x := range m.Experience {

@@ -42,7 +42,7 @@ func (p Pipeline) show(activity string, step, steps int) {
 
 // Scoring is the result of a [Pipeline].
 type Scoring struct {
-	Model  *Model // nil if the pipeline fell back to the existing scores
+	Model  *Model // model used, or nil if the pipeline fell back to the existing scores
 	TooFew error  // reason for the fallback, if any
 
 	// Scores is used within the bank, and Sent is propagated to other banks. Both are in
@@ -54,7 +54,7 @@ type Scoring struct {
 	Undated bool
 
 	features *Features
-	unmarked []float64 // value of Sent before any reported account is set to 1
+	unmarked []float64 // like Sent, but before Run sets the scores of reported accounts to 1
 }
 
 // Run trains a model unless p.Model is set, adds the experience of other banks, and scores the last

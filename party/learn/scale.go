@@ -84,16 +84,15 @@ func oddsFloor(scores []float64) float64 {
 		}
 	}
 	if sum == 0 {
-		return 1e-9 // all scores are zero, so any positive value scales to the mean
+		return 1e-9 // all scores are zero, so any positive term gives the same scaled scores
 	}
 	n := float64(len(scores))
 	return max(2*(zeros/n)*(sum/n), math.SmallestNonzeroFloat64)
 }
 
-// withoutMarks returns accounts with ordinary scores in place of the score 1 that marks a reported
-// account. If the account's sent score (see [ledger.Account.Sent]) is below 1, that becomes its
-// score. Otherwise it gets the median sent score, computed without such accounts. The ids in
-// reported must be sorted.
+// withoutMarks replaces the score of 1 that marks a reported account with the account's sent score
+// (see [ledger.Account.Sent]). If that is also 1, it uses the median of the sent scores that are
+// not marks. It does not modify accounts. The ids in reported must be sorted.
 func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account {
 	var sent []float64
 	for _, a := range accounts {
@@ -101,7 +100,7 @@ func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account
 			sent = append(sent, a.Sent())
 		}
 	}
-	if sent == nil { // every account is reported and sends 1, so there is no median to use
+	if sent == nil { // every sent score marks a report, so there is no median to use
 		return accounts
 	}
 	slices.Sort(sent)

@@ -15,7 +15,7 @@ const (
 
 	// Sample size limits, which bound the cost of training one ensemble member.
 	maxReported    = 2500
-	baseUnreported = 3600 // maximum unreported examples, or 4 per reported example if that is more
+	baseUnreported = 3600 // limit on unreported examples; draw raises it to at least 4 per reported example
 )
 
 // Train fits a model to the reports. It may be called concurrently.

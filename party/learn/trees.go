@@ -20,7 +20,7 @@ const (
 // index Left if row[Feature] <= Threshold, and otherwise to Left+1.
 type node struct {
 	Feature   uint8   `json:"feature,omitempty"`
-	Left      uint8   `json:"left,omitempty"` // 0 in a leaf
+	Left      uint8   `json:"left,omitempty"` // index of the left child; 0 in a leaf
 	Threshold float32 `json:"threshold,omitempty"`
 	Value     float64 `json:"value,omitempty"`
 }
@@ -95,7 +95,7 @@ type leaf struct {
 	rows         []int32
 	histogram    histogram
 	total        moments
-	gain         float64 // 0 if no split helps
+	gain         float64 // gain of the best split, or 0 if no split reduces the loss
 	feature, bin int
 }
 

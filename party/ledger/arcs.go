@@ -24,9 +24,9 @@ type Effect uint8
 
 // Possible effects of an arc.
 const (
-	Ignored     Effect = iota // excluded from the weighted mean's numerator and denominator
-	Counted                   // contributes its source's score
-	Unconfirmed               // contributes its weight, but with a score of 0
+	Ignored     Effect = iota // the arc is excluded from the weighted mean
+	Counted                   // the arc contributes its source's score
+	Unconfirmed               // the arc keeps its weight, but contributes a score of 0
 )
 
 // directions returns the number of directions in which e propagates a score. By default, scores
@@ -97,8 +97,8 @@ func (l *Ledger) effect(m Matching, i int, leftOut, inbound bool) Effect {
 	return Counted
 }
 
-// Feeds reports whether e can carry a score to one of this bank's accounts, judging only by its
-// endpoints.
+// Feeds reports whether e can carry a score to one of this bank's accounts. It considers e's
+// endpoints, not its amount or LeftOut flag.
 func (l *Ledger) Feeds(e Edge) bool {
 	if l.Rules.Neighbourhood {
 		return e.joinsAccounts()

@@ -29,7 +29,8 @@ func (f Files) Banks(own string) ([]string, error) {
 	}
 	t.reader.Keys(tabular.Column(t.reader.Header, "id_source"), tabular.Column(t.reader.Header, "id_destination"))
 	banks := map[string]bool{own: true}
-	parse := func(t *Table, w *row) error { // reuses the id fields to return unseen bank names
+	// If a row names a new bank, parse returns the row's bank names in w's id fields.
+	parse := func(t *Table, w *row) error {
 		if !banks[t.Text(0)] || !banks[t.Text(1)] {
 			w.source.id, w.destination.id = t.Text(0), t.Text(1)
 		}
@@ -85,7 +86,7 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 	b.name = strings.Clone(b.name)
 	r.banks[b.name] = b
 	folded, others := tabular.Fold(b.name), r.names
-	if b.member { // the member list may itself contain typos if Banks derived it from this file
+	if b.member { // check members too: Banks may have copied a mistyped name into the member list
 		others = append([]string{r.ledger.Bank}, r.members[folded]...)
 	} else if tabular.IsPlaceholder(b.name) && (r.list == nil || r.list.forReport) {
 		t.warn(fmt.Sprintf("bank %s is treated as a non-member", Quote(b.name)))

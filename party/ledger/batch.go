@@ -57,7 +57,7 @@ func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool
 	})
 }
 
-// each calls [eachParsed] on a transactions or margin file.
+// each parses the rows of a transactions or margin file and passes them to take; see [eachParsed].
 func (r *reader) each(t *Table, parse func(*Table, *row) error, take func(*row) error) error {
 	return eachParsed(t, r.batch, func(t *Table, w *row) bool {
 		*w = row{}
@@ -102,7 +102,7 @@ func (b *batch[T]) fill(text []byte) {
 	b.size = min(2*b.size, maxBatch)
 	t := b.table
 	t.estimatedLines = t.size * int64(len(b.drafts)) / int64(size+1) * 21 / 20
-	// Cap the estimate, since the rest of the file may not contain rows.
+	// Cap the estimate, in case the rest of the file holds far fewer rows than its size suggests.
 	for t.estimatedLines > 64*int64(b.first+len(b.drafts)) {
 		t.estimatedLines /= 8
 	}

@@ -5,9 +5,9 @@ import (
 )
 
 // Canonical returns e with its account ids in the form that banks compare. If r.Reconcile is set,
-// ids that are entirely lower case become upper case. Reading a ledger already merges these two
-// spellings into one account, so distinct accounts keep distinct ids, and two banks count the same
-// number of payers on their shared edges.
+// ids that are entirely lower case become upper case. This cannot make two accounts collide,
+// because [Read] has already merged such spellings. Two banks therefore count the same number of
+// payers on their shared edges.
 func (r Rules) Canonical(e Edge) Edge {
 	if r.Reconcile {
 		e.Source.ID, e.Destination.ID = canonical(e.Source.ID), canonical(e.Destination.ID)
@@ -42,9 +42,9 @@ func twin(id string) string {
 func isLowerASCII(r rune) bool { return 'a' <= r && r <= 'z' }
 
 // mergeTwin looks for a known account spelled like id in the opposite case. If there is one, it
-// adds id as an alias and returns the account's index in r.endpoints; otherwise it returns 0.
-// Another bank's account then takes the upper-case spelling regardless of row order, unless id
-// comes from the margin file.
+// adds id as an alias and returns the account's index in r.endpoints; otherwise it returns 0. If
+// the account is at another bank, mergeTwin stores the upper-case spelling, so that row order does
+// not matter. Ids from the margin file do not change the stored spelling.
 func (r *reader) mergeTwin(bank *bank, id string) uint32 {
 	bank.hasLower = bank.hasLower || strings.ContainsFunc(id, isLowerASCII)
 	if !bank.hasLower {

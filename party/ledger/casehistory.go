@@ -10,14 +10,14 @@ import (
 // docs/outcomes.md. A clearance is an event that marks the account as [Cleared].
 type caseHistory struct {
 	reports     []Event    // reports not withdrawn, at most one per month, sorted by date
-	clearing    Event      // latest clearance; reset by a subsequent report if either is undated
+	clearing    Event      // latest clearance; a report on a later line resets it unless both have dates
 	other       Event      // latest event that is neither a report nor a clearance
 	withdrawals []conflict // reports withdrawn by a clearance
-	// conflicts holds reports that stay in force although a later line has a dated clearance. Each
-	// report is undated or in the same month as the clearance.
+	// conflicts holds reports that a dated clearance on a later line seems to contradict but does
+	// not withdraw. Each report is undated or in the same month as the clearance.
 	conflicts []conflict
-	// overruled holds reports that a clearance could have withdrawn if the order of the lines were
-	// meaningful; see [Event.Unordered].
+	// overruled holds reports that match a clearance but stay in force because the lines are
+	// unordered; see [Event.Unordered].
 	overruled []conflict
 }
 
@@ -29,15 +29,15 @@ func (e Event) month() month { return month(e.Date / 100) }
 // supersedes reports whether e replaces the given event, which comes from an earlier line.
 func (e Event) supersedes(above Event) bool { return !e.Dated() || e.Date >= above.Date }
 
-// newCaseHistory summarizes one account's events, given their indices in events. If all are
-// [Event.Unordered], it sorts the indices in place so that reports follow clearances, and no report
-// is withdrawn.
+// newCaseHistory summarizes one account's events. own holds their indices in events. If all of them
+// are [Event.Unordered], it sorts own in place to put clearances first, which keeps them from
+// withdrawing any report.
 func newCaseHistory(events []Event, own []uint32) caseHistory {
 	if len(own) == 1 || slices.ContainsFunc(own, func(i uint32) bool { return !events[i].Unordered }) {
 		return replay(events, own)
 	}
 	slices.SortFunc(own, func(i, k uint32) int { return compareRows(&events[k], &events[i]) })
-	overruled := replay(events, own).withdrawals // in this order, clearances follow reports
+	overruled := replay(events, own).withdrawals // find the withdrawals that would occur if clearances came last
 	slices.Reverse(own)
 	h := replay(events, own)
 	// Omit reports restored from the saved outcomes, which have no line number.
@@ -107,7 +107,7 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 		}
 	}
 	h.withdrawals = slices.DeleteFunc(h.withdrawals, func(c conflict) bool { return reports[c.report.Date] != nil })
-	above := make(map[month]*Event) // reports on earlier lines that remain in force
+	above := make(map[month]*Event) // reports seen so far that have not been withdrawn
 	for _, i := range own {
 		switch e := &events[i]; {
 		case reports[e.Date] == e:

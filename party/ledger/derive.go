@@ -29,8 +29,9 @@ func (l *Ledger) Without(edges []int) *Ledger {
 	return &copied
 }
 
-// AtLeast returns a copy of l with [Rules.MinAmount] set to amount, and smaller edges between
-// accounts marked LeftOut. Margin entries have no amounts and are unaffected.
+// AtLeast returns a copy of l with [Rules.MinAmount] set to amount. Edges between accounts are
+// marked LeftOut if they fall below this minimum. Margin entries have no amounts and are
+// unaffected.
 func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	c := l.Compact()
 	edges, margin := c.graph.links()

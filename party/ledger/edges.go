@@ -22,8 +22,8 @@ func (r *reader) addEdge(t *Table, w *row) {
 	switch {
 	case w.form == funds && !rules.OwnFunds:
 		return
-	// Own funds are also an edge from the account to itself. Merging this excluded row into that
-	// edge could exclude them too.
+	// Drop an excluded payment from an account to itself. It would be merged with the edge that
+	// represents the account's own funds, and could cause that whole edge to be excluded.
 	case k.leftOut && k.source == k.destination:
 		return
 	case !w.source.member:

@@ -36,10 +36,11 @@ func parseMonth(text string) month {
 	return monthOf(text + "-01")
 }
 
-// CheckMonth returns an error if its argument names a month, such as 2026-11, and the transactions
-// belong to a different one. The transactions' month is the latest that has more than half as many
-// rows as the busiest month, so earlier months and a few stray rows do not matter. The check passes
-// if there are no dates, or too few valid ones; see [Ledger.SessionWarnings].
+// CheckMonth returns an error if covers is a month, such as 2026-11, and the transactions belong to
+// a different one. To find their month, it ignores months with at most half as many rows as the
+// busiest one, and takes the latest of the rest. Earlier months and a few stray rows thus do not
+// matter. The check passes if there are no dates, or too few valid ones; see
+// [Ledger.SessionWarnings].
 func (l *Ledger) CheckMonth(covers string) error {
 	found := l.month()
 	wanted := parseMonth(covers)

@@ -24,8 +24,8 @@ func fractionOf(text string) string {
 }
 
 // isSpreadsheetRounded reports whether id is in spreadsheet scientific notation, such as
-// 1.23457E+15. [Read] rejects such ids. It accepts the other forms that [IsRounded] detects,
-// because stored data containing them must remain readable.
+// 1.23457E+15. [Read] rejects such ids, but accepts the other forms that [IsRounded] detects, so
+// that previously stored data remains readable.
 func isSpreadsheetRounded(id string) bool {
 	mantissa, exponent, _ := strings.Cut(id, "E+")
 	return consistsOf(exponent, digits) && consistsOf(mantissa, digits+".,")
@@ -60,8 +60,8 @@ func numericIDWarning(id string) string {
 	return ""
 }
 
-// warnOfID warns if a newly seen id looks malformed. The checks depend on [Rules.Reconcile],
-// because ids are used verbatim without it (protocol 4).
+// warnOfID warns if a newly seen id looks malformed. If [Rules.Reconcile] is false (protocol 4),
+// ids are used verbatim, so different checks apply.
 func (r *reader) warnOfID(t *Table, id string) {
 	switch {
 	case r.ledger.Rules.Reconcile:

@@ -30,8 +30,8 @@ type JournalFormat struct {
 	// [Open].
 	Words map[string]string
 
-	// OutcomesOnly indicates that the file records investigations, from any month, rather than
-	// listing known launderers. Labels that are not outcomes then do not mark a launderer.
+	// OutcomesOnly indicates that the file records the outcomes of investigations, from any month.
+	// Without it, a positive label that is not an outcome marks a known launderer.
 	OutcomesOnly bool
 
 	// EveryLine makes lines with a negative label, such as 0 or "no", produce events of unknown
@@ -100,15 +100,15 @@ func (e Event) Dated() bool { return e.Date > BadDate }
 type Journal struct {
 	Name     string
 	Format   JournalFormat
-	Events   []Event // in file order
+	Events   []Event // parsed lines, in file order
 	HasDates bool    // whether the file has a date column
 	Layout   JournalLayout
 
 	BadLines Problems // invalid lines, which produce no event
 	BadDates Problems // lines with invalid dates, which still produce events
-	Warnings []string // may contain account ids
+	Warnings []string // warnings from parsing, which may contain account ids
 
-	words map[string]map[string]int // line counts, keyed by meaning and then by label
+	words map[string]map[string]int // line counts, keyed by Event.Meaning and then by Event.Word
 }
 
 // The columns of a journal.
