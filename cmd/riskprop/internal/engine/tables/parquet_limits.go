@@ -293,7 +293,7 @@ func (c *cursor) skipDeltas(limit uint64) bool {
 	block := c.uvarint()
 	miniBlocks := c.uvarint()
 	count := c.uvarint()
-	c.uvarint() // the first value
+	c.uvarint() // skip the first value, which is stored in the header
 	if count > limit || miniBlocks == 0 || block > 1<<16 {
 		return false
 	}
@@ -345,7 +345,8 @@ func (c *cursor) skipThrift(kind byte, depth int) bool {
 		if n == 15 {
 			n = c.uvarint()
 		}
-		if element == thriftStruct && depth <= 3 { // schema elements, row groups and column chunks
+		// Structs at these depths (schema elements, row groups and column chunks) are large.
+		if element == thriftStruct && depth <= 3 {
 			cost = 800
 		}
 		for ; ok && n > 0; n-- {

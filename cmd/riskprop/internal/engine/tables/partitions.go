@@ -47,7 +47,7 @@ func (o Options) withColumns(keys []string) Options {
 	}
 	o.IsHeader = func(row []string) bool { return isHeader(slices.Concat(row, keys)) }
 	o.Headerless = func(row []string) bool { return headerless(slices.Concat(row, keys)) }
-	if isHeader(keys) { // with keys appended, every row would look like a header
+	if isHeader(keys) { // the keys alone pass as a header, so the test above would accept every row
 		o.IsHeader, o.Headerless = nil, tabular.LooksLikeData
 	}
 	return o

@@ -150,7 +150,7 @@ func (t *Table) open(file *os.File, o Options) error {
 	case XLSX:
 		return t.openXLSX(file.Name(), data, o)
 	}
-	o.Reopen = func() (io.Reader, error) { // reading from the start again fails if file is a pipe
+	o.Reopen = func() (io.Reader, error) { // returns an error for a pipe, which cannot be reread
 		again, _, err := t.unpack(io.NewSectionReader(file, 0, math.MaxInt64))
 		return again, err
 	}
@@ -187,9 +187,9 @@ var errInconsistent = errors.New("inconsistent sizes or counts")
 // localLayout is the layout of a [tabular.LocalTime].
 const localLayout = "2006-01-02T15:04:05.999999999"
 
-// formatFloat formats x. The parameter exact is the magnitude at which the source type starts to
-// round integers. Values that large are written with an exponent, which tells callers that a
-// numeric ID may have lost digits.
+// formatFloat formats x, using an exponent if |x| >= exact. Callers set exact to the magnitude at
+// which the source type starts to round integers. The exponent then signals that a numeric ID may
+// have lost digits.
 func formatFloat(x, exact float64, bits int) string {
 	if math.Abs(x) >= exact {
 		return strconv.FormatFloat(x, 'E', -1, bits)

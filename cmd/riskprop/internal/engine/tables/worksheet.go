@@ -59,8 +59,8 @@ func (p *xmlPart) nextElement() (xml.StartElement, error) {
 var charEscape = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
 // content reads the rest of a cell or shared string and returns its value (<v>) or text (<t>),
-// omitting phonetic hints. If both are present, it returns the text if inline is true, and the
-// value otherwise. It also reports whether the cell has a formula.
+// omitting phonetic hints. The value takes precedence unless inline is true. content also reports
+// whether the cell has a formula.
 func (p *xmlPart) content(inline bool) (text string, formula bool, err error) {
 	var value, runs []byte
 	element, phonetic := "", false
@@ -106,9 +106,9 @@ func attribute(element xml.StartElement, name string) string {
 type worksheet struct {
 	*xmlPart
 	book   *workbook
-	reader *tabular.Reader // nil until the header is known
+	reader *tabular.Reader // reader of this sheet's rows; nil until the header is known
 	record tabular.Record
-	merged map[int]int // column index to the first row of its last vertically merged range
+	merged map[int]int // for each column, the row at which its last vertically merged range starts
 }
 
 func (w *worksheet) next() (tabular.Record, error) {

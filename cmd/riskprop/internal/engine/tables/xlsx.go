@@ -22,7 +22,7 @@ const (
 	maxWorkbook = 1 << 30
 	maxStrings  = 128 << 20
 	maxMetadata = 16 << 20
-	maxRatio    = 100 // maximum compression ratio, beyond the first maxMetadata bytes
+	maxRatio    = 100 // maximum compression ratio; the first maxMetadata bytes are exempt
 )
 
 // workbook is an xlsx file: a ZIP archive whose entries are called parts. Excelize reads its sheet
@@ -32,7 +32,7 @@ const (
 type workbook struct {
 	parts    map[string]*zip.File // archive entries, keyed by lower-case name
 	sheets   []sheet
-	formats  []numberFormat // indexed by cell style
+	formats  []numberFormat // number format of each cell style
 	date1904 bool
 	shared   strings.Builder // all shared strings, concatenated
 	offsets  []uint32        // string i spans offsets[i] to offsets[i+1] in shared

@@ -146,7 +146,8 @@ func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
 // checkSpace returns an error if the disk that holds b.dir has too little free space for the NATS
 // server to reserve every bank's log quota.
 func (b *bench) checkSpace() error {
-	const heads = 65 << 20 // extra space per bank: 64 MiB for its stream of head records, 1 MiB for files
+	// Besides its quota, each bank needs 64 MiB for its stream of heads and 1 MiB for files.
+	const heads = 65 << 20
 	size := int64(len(b.banks)) * (b.plan.quota + heads)
 	if b.Keep != "" {
 		return folders.CheckLogSpace(b.dir, "--keep", size)

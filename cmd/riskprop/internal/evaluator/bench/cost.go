@@ -11,7 +11,7 @@ import (
 // phase describes a phase of a propagation.
 type phase struct {
 	label string // display name
-	// accounts and edges are the number of times the phase processes each account and each edge.
+	// accounts and edges count the passes that the phase makes over the accounts and the edges.
 	accounts, edges int
 }
 
@@ -45,7 +45,7 @@ type rounds struct {
 // completion records that one party finished a round.
 type completion struct {
 	cluster.Round
-	process string // process that Round.CPU was measured in
+	process string // identifies the process whose CPU time Round.CPU reports
 	at      time.Time
 }
 

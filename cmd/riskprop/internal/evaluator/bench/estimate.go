@@ -20,8 +20,8 @@ import (
 // wall-clock time is not used, since it depends on other load on the machine.
 var samples = [2]int{6_000, 29_000}
 
-// otherAccounts is the number of non-bank NATS accounts: the operator's, the auditor's, and two
-// internal to nats-server.
+// otherAccounts is the number of NATS accounts that belong to no bank. The operator and the auditor
+// have one each, and nats-server has two.
 const otherAccounts = 4
 
 // defaultLine is a bank's default bandwidth in Mbit/s.
@@ -38,25 +38,25 @@ type estimateReport struct {
 	CPU          float64 `json:"cpu_seconds"`       // CPU time per party if no work is offloaded to workers
 	Processors   int     `json:"processors"`        // processors per bank
 	Alone        float64 `json:"computing_seconds"` // a party's compute time on a dedicated machine
-	Serial       float64 `json:"serial_seconds"`    // single-threaded portion of Alone
+	Serial       float64 `json:"serial_seconds"`    // single-threaded portion of a party's compute time
 	Memory       int64   `json:"peak_bytes"`        // peak memory per party
 	Server       int64   `json:"server_peak_bytes"`
 	Log          int64   `json:"log_bytes"`           // total bytes written by all parties
 	Read         int64   `json:"read_bytes"`          // maximum bytes read by one party
-	Key          int64   `json:"key_bytes,omitempty"` // mean key generation bytes per party (--alert-share only)
+	Key          int64   `json:"key_bytes,omitempty"` // mean bytes a party writes per key (--alert-share only)
 
-	Growth     float64 `json:"row_cost_factor"` // estimated CPU time per input row, relative to the larger sample run
+	Growth     float64 `json:"row_cost_factor"` // factor by which CPU time per row exceeds the larger sample's
 	Workers    int     `json:"workers"`         // workers per bank, each as powerful as the bank's machine
 	Line       float64 `json:"line_mbit"`
 	RoundTrip  float64 `json:"round_trip_seconds"`
 	Transfer   float64 `json:"transfer_seconds"`        // a party's upload time plus download time
 	Session    float64 `json:"session_seconds"`         // duration if each bank has its own machine, link and workers
-	Overlapped float64 `json:"overlapped_seconds"`      // like Session, if parties can prefetch messages without limit
-	Limit      int64   `json:"overlapped_memory_limit"` // GOMEMLIMIT needed to finish in Overlapped seconds
+	Overlapped float64 `json:"overlapped_seconds"`      // session duration with unlimited prefetching of messages
+	Limit      int64   `json:"overlapped_memory_limit"` // GOMEMLIMIT that unlimited prefetching requires
 
 	Month *monthEstimate `json:"month"`
 
-	overheadCPU float64 // portion of the CPU field spent before and after the protocol rounds
+	overheadCPU float64 // a party's CPU time before and after the protocol rounds; included in CPU
 }
 
 // estimate measures small sample runs and prints the extrapolated cost of a propagation and a
@@ -65,8 +65,8 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err := o.checkEstimate(); err != nil {
 		return err
 	}
-	// Measure both sizes in one benchmark so that, without --alert-share, they use the same key.
-	// The time to load a key varies widely from one key to another.
+	// The time to load a key varies widely between keys. Measure both sizes in one benchmark so
+	// that they share a key (except with --alert-share).
 	sample := *o
 	sample.Accounts = samples[1]
 	sample.Transactions = int(float64(o.Transactions) * float64(samples[1]) / float64(o.Accounts))
@@ -140,8 +140,8 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		Workers: o.Workers, Line: cmp.Or(o.Line, defaultLine), RoundTrip: o.RoundTrip.Seconds(),
 	}
 	sampled := small.Rounds.plus(large.Rounds)
-	// Key generation is a random search, so the measured runs may be atypical. Multiply their CPU
-	// time per byte by the bytes that an average key generation writes.
+	// Key generation is a random search, so the measured runs may be atypical. Scale their CPU time
+	// to that of an average run, in proportion to the bytes written.
 	if k := measured.Keygen; k != nil {
 		both := k.Runs[0].plus(k.Runs[1].cost)
 		sampled = sampled.plus(both)

@@ -13,8 +13,8 @@ const (
 	peerAccounts    = 100  // accounts at each member bank other than the measured bank
 	peerPayments    = 2000 // monthly payments between each peer and the measured bank
 	reportsPerMonth = 20
-	// minMonthAccounts is the minimum number of accounts for --only month. It is large enough that
-	// the generated labels never report the same account twice.
+	// minMonthAccounts is the minimum number of accounts for --only month. It ensures that every
+	// account in the generated labels exists.
 	minMonthAccounts = (maxHistory + 3) * reportsPerMonth
 
 	outsideBank = 99 // index of the non-member bank
@@ -82,9 +82,9 @@ func (o *Options) writeExport(file io.Writer, bank, month int) error {
 	return out.Flush()
 }
 
-// labels returns the contents of labels.csv for the given month. It marks reportsPerMonth accounts
-// as reported in each preceding training month. The parameter current is the number of accounts
-// reported in the month itself.
+// labels returns the contents of labels.csv for the given month. It lists reportsPerMonth reports
+// for each preceding training month. The current argument is the number of reports for the month
+// itself.
 func (o *Options) labels(month, current int) []byte {
 	text := []byte("id,label,date\n")
 	for i := (month - o.history()) * reportsPerMonth; i < month*reportsPerMonth+current; i++ {

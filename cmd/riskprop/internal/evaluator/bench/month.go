@@ -136,8 +136,8 @@ func (m *monthRunner) monthly(ctx context.Context, month int) (all commandCost, 
 	return all, rounds, nil
 }
 
-// measureCommands measures three riskprop commands on a finished month: "prepare", "monthly" after
-// one label is added, and "explain".
+// measureCommands measures three riskprop commands on a finished month. It runs prepare, adds one
+// label, reruns monthly, and runs explain.
 func (m *monthRunner) measureCommands(ctx context.Context, month int, r *monthReport) (err error) {
 	run := func(args ...string) (commandCost, error) {
 		m.ui.Show("  running %s …", args[0])

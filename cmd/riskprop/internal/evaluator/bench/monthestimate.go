@@ -53,8 +53,8 @@ func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Log
 	return local, nil
 }
 
-// extrapolateMonth estimates the cost of a monthly run. It scales up local, the CPU times returned
-// by sampleMonths, and adds the cost of the protocol rounds from e.
+// extrapolateMonth estimates the cost of a monthly run. The local argument holds the CPU times from
+// sampleMonths. They are scaled up and added to the cost of the protocol rounds in e.
 func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent float64) *monthEstimate {
 	accounts, transactions := o.bankSize()
 	small, large := local[0], local[1]
@@ -63,8 +63,8 @@ func (o *Options) extrapolateMonth(e *estimateReport, local [2]float64, exponent
 	size := float64(max(accounts, transactions/maxDensity))
 	growth := math.Pow(size/float64(monthSamples[1]), exponent)
 	steps := (growth*size - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
-	// The work outside the rounds includes the session's startup and shutdown, so it costs at least
-	// e.overheadCPU.
+	// Local work includes starting and stopping the session, so that cost (e.overheadCPU) is a
+	// lower bound.
 	cpu := max(e.overheadCPU, large+steps*max(0, large-small))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
 		Memory: max(e.Memory, memory.Month(accounts, transactions))}

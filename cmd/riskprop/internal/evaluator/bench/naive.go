@@ -18,9 +18,8 @@ import (
 	"riskprop/party/propagate"
 )
 
-// sampleSize is the number of accounts on which the naive implementation is timed if there are
-// three banks. With more banks the sample is smaller, since each bank partially decrypts every
-// score.
+// sampleSize is the number of accounts used to time the naive implementation. It applies to three
+// banks. With more banks the sample is smaller, since each bank partially decrypts every score.
 const sampleSize = 16
 
 // naiveReport is the naive implementation's estimated CPU time, summed over all parties.
@@ -35,7 +34,7 @@ type naiveReport struct {
 // operations holds the CPU seconds per Paillier operation.
 type operations struct {
 	Encrypt     float64 `json:"encrypt_seconds"`
-	Weigh       float64 `json:"weigh_seconds"` // add one weighted ciphertext to an encrypted sum
+	Weigh       float64 `json:"weigh_seconds"` // time to add one weighted ciphertext to an encrypted sum
 	Rerandomize float64 `json:"rerandomize_seconds"`
 	Partial     float64 `json:"decrypt_partially_seconds"` // one party's partial decryption
 	Combine     float64 `json:"combine_seconds"`
@@ -140,7 +139,8 @@ type sample struct {
 	cost        operations
 }
 
-// row is a sampled account. Its sources are the account itself, then its payers.
+// row describes the update of a sampled account's score. The sources field lists the account
+// itself, followed by its payers.
 type row struct {
 	sources []ledger.Endpoint
 	weights []uint64
@@ -154,7 +154,7 @@ func (s *sample) choose(in *folders.Input, t *terms, count int) {
 	results := plain.Propagate(in.Ledgers, t.Delta[:1], 1)
 	all, seen := in.Accounts(), 0
 	for i, l := range in.Ledgers {
-		chosen := make(map[string]int) // account ID to index in s.rows
+		chosen := make(map[string]int) // maps account IDs to indexes in s.rows
 		for a, account := range l.Accounts {
 			own := ledger.Endpoint{Bank: l.Bank, ID: account.ID}
 			s.scores[own] = account.Score

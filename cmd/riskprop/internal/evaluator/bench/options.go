@@ -138,7 +138,7 @@ func (o *Options) history() int { return *cmp.Or(o.History, new(maxHistory)) }
 type plan struct {
 	banks    []string // bank names, sorted
 	terms    *terms
-	datasets []dataset // one for each propagation
+	datasets []dataset // input data for each propagation
 	quota    int64     // bytes that each bank may write to the log
 }
 
@@ -212,7 +212,7 @@ type terms struct {
 // party that exhausts its quota waits for an operator to intervene, and a benchmark runs
 // unattended.
 func (o *Options) quota(p *plan) int64 {
-	const tags = 128 // bytes written per transaction, by both banks combined
+	const tags = 128 // log bytes that two banks together write to match one transaction
 	banks, ciphertext := float64(o.Banks), float64(o.KeyBits)/4
 	mean, high := memory.Key(p.terms.Keygen, o.Banks)
 	keys := float64(high + 2*mean*max(o.Repeat, len(p.datasets)))
@@ -224,7 +224,7 @@ func (o *Options) quota(p *plan) int64 {
 		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
 	}
 	if o.Only == onlyMonth {
-		bytes *= 2 * banks // two sessions, each with nearly all accounts at one bank
+		bytes *= 2 * banks // there are two sessions, and one bank holds nearly all the accounts
 		keys *= 2
 	}
 	bytes += keys

@@ -13,8 +13,8 @@ import (
 )
 
 // Report is the JSON output of riskprop bench. Session costs cover all parties, and include the
-// server if everything runs in one process. Times are wall-clock unless the field name contains
-// CPU.
+// server if everything runs in one process. Times are wall-clock, except in Naive and in fields
+// whose names contain CPU. Month covers a single bank.
 type Report struct {
 	Arithmetic string        `json:"arithmetic"` // backend for arithmetic modulo N²
 	Processors int           `json:"processors"` // value of GOMAXPROCS
@@ -27,11 +27,11 @@ type Report struct {
 	Keygen     *keygenReport `json:"key_generation,omitempty"`
 	Runs       []runReport   `json:"propagations,omitempty"`
 	Month      *monthReport  `json:"month,omitempty"`  // one bank's monthly costs
-	Server     *serverUsage  `json:"server,omitempty"` // nil if the server ran in-process, or with --only month
-	Naive      *naiveReport  `json:"naive,omitempty"`  // naive implementation compared with the last propagation
+	Server     *serverUsage  `json:"server,omitempty"` // server's usage; nil if it ran in-process, or with --only month
+	Naive      *naiveReport  `json:"naive,omitempty"`  // naive implementation's estimated cost for the last propagation
 	Seconds    float64       `json:"seconds"`          // duration of the whole benchmark
 
-	meanKey int // mean bytes a party writes for key generation; set only by --estimate with --alert-share
+	meanKey int // mean bytes that a party writes to generate a key; set by --estimate with --alert-share
 }
 
 // keygenReport lists the measured key generations.
