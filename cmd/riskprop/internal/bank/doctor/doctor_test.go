@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
@@ -338,6 +340,33 @@ func TestServer(t *testing.T) {
 			c.prepare(s)
 			s.expect("alice", c.want...)
 		})
+	}
+}
+
+// The CA must be valid now, whether or not it was valid when the server's certificate was issued.
+func TestCAValidity(t *testing.T) {
+	now := time.Now()
+	ca, pairs, err := certificate.Development([]string{"localhost"}, now.AddDate(0, -1, 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	parse := func(text []byte) *x509.Certificate {
+		block, _ := pem.Decode(text)
+		parsed, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return parsed
+	}
+	expired, renewed, chain := parse(ca), parse(ca), []*x509.Certificate{parse(pairs[0].Cert)}
+	expired.NotAfter, renewed.NotBefore = now.Add(-time.Hour), now.Add(-time.Hour)
+	for root, want := range map[*x509.Certificate]bool{expired: false, renewed: true} {
+		roots := x509.NewCertPool()
+		roots.AddCert(root)
+		c := &checker{ui: ui.New(io.Discard, io.Discard, nil), now: time.Now}
+		if got := c.checkCertificate(chain, "localhost", roots, "server"); got != want {
+			t.Errorf("CA valid from %v to %v: %+v", root.NotBefore, root.NotAfter, c.Findings)
+		}
 	}
 }
 

@@ -140,8 +140,8 @@ func (c *checker) checkCertificate(chain []*x509.Certificate, host string, roots
 		intermediates.AddCert(certificate)
 	}
 	begin, end := leaf.NotBefore.UTC().Format(human.Time), leaf.NotAfter.UTC().Format(human.Time)
-	valid := leaf.NotBefore.Add(time.Second) // the leaf's validity period is checked separately below
-	switch _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: valid}); {
+	// Verify also checks the leaf's dates, but the first two cases give a more specific remedy.
+	switch _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: now}); {
 	case now.After(leaf.NotAfter):
 		c.fail("tls", newCertificate, "the certificate of %s expired at %s", host, end)
 	case now.Before(leaf.NotBefore):
