@@ -52,6 +52,9 @@ func (c *Clock) Read(text string) (Day, error) {
 	if date, at, ok := strings.Cut(text, " "); ok && c.ExportZone == nil && len(at) >= len("15:04") {
 		if _, err := time.Parse(time.TimeOnly[:min(len(at), len(time.TimeOnly))], at); err == nil {
 			key = text[:len(date)+1] // a time without a zone does not change the day
+			if c.MayBeMidnight() {
+				key = text[:len(date)+len(" 15:04")] // AtMidnight still needs every distinct minute
+			}
 		}
 	}
 	if d, cached := c.cache[key]; cached {

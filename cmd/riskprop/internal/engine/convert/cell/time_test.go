@@ -17,6 +17,29 @@ func TestDayOf(t *testing.T) {
 	}
 }
 
+// The cache must not hide times from AtMidnight, nor grow with every time of day.
+func TestTimesOnOneDay(t *testing.T) {
+	for _, c := range []struct {
+		times    []string
+		midnight bool
+		cached   int
+	}{
+		{[]string{"12:00:00", "16:37:00"}, false, 2},
+		{[]string{"23:00:00", "23:00:01", "23:00"}, true, 1},
+		{[]string{"09:00:00", "10:15:00", "12:00:00", "16:37:00"}, false, 2},
+	} {
+		clock := NewClock(config.Time{Layout: "YYYY-MM-DD"})
+		for _, at := range c.times {
+			if d, err := clock.Read("1970-01-03 " + at); d != 2 || err != nil {
+				t.Errorf("%s: day %d, %v", at, d, err)
+			}
+		}
+		if clock.AtMidnight() != c.midnight || len(clock.cache) > c.cached {
+			t.Errorf("%v: AtMidnight is %v, cache %v", c.times, clock.AtMidnight(), clock.cache)
+		}
+	}
+}
+
 func TestDateSpellings(t *testing.T) {
 	for layout, c := range map[string]struct{ read, refused []string }{
 		"YYYY-MM-DD": {
