@@ -419,6 +419,11 @@ func TestBankNames(t *testing.T) {
 		!strings.Contains(o.stderr, `payments between other banks: if one of the names "A", "INGBNL2A" means a, map it under banks`) {
 		t.Errorf("%s%s", o.stdout, o.stderr)
 	}
+	// Rows that add up to one payment are counted separately. A row skipped for another reason is not included.
+	o = prepare(t, plainMap, others+"1,A,2,INGBNL2A,4,2026-10-01\n1,A,2,,3,2026-10-01\n2,,2,,3,2026-10-01\n")
+	if !strings.Contains(o.stdout, "Rows skipped: 2 (between other banks).") {
+		t.Errorf("%s%s", o.stdout, o.stderr)
+	}
 	prepare(t, plainMap+"accounts: {id: id}\n", others, "id\n1\n").wantProblem(t,
 		`no payment involves bank a: the tables name the banks "A", "INGBNL2A"; map its code to its name under banks`)
 

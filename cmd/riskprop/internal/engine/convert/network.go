@@ -200,12 +200,12 @@ func (n *network) checkSpan(p *ledger.Problems) {
 // configured date range stay in the journal, but are counted under outcomeOutside.
 func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 	j := n.journal
-	before := len(j.payments)
+	before, unusedRows := len(j.payments), j.totals.outcomes[outcomeUnused].rows
 	j.drop(outcomeUnused, func(p payment) bool {
 		return !chosen[n.accounts.bankAt[p.destination]] && (p.source == 0 || !chosen[n.accounts.bankAt[p.source]])
 	})
 	if n.banks.own != "" {
-		j.leftOut.OtherBanks = before - len(j.payments)
+		j.leftOut.OtherBanks = j.totals.outcomes[outcomeUnused].rows - unusedRows
 		if before > 0 && len(j.payments) == 0 {
 			p.Addf(
 				"no payment involves bank %s: the tables name the banks %s; map its code to its name under banks",

@@ -27,8 +27,7 @@ type Result struct {
 	Folders []Folder // output folders; never empty
 }
 
-// LeftOut counts the rows excluded from scoring, by reason. OtherBanks counts aggregated payments
-// rather than rows.
+// LeftOut counts the rows excluded from scoring, by reason.
 type LeftOut struct {
 	Filtered    int // rows excluded by the "only" and "skip" filters
 	Repeated    int // rows that repeat an earlier transaction id
