@@ -221,9 +221,11 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 // checkEvidencePath returns an error if evidence is the path of a result file or of a directory
 // containing one.
 func checkEvidencePath(evidence string, out disk.Output, results []string) error {
+	base, baseErr := filepath.Abs(evidence) // Rel cannot compare an absolute path with a relative one
 	for _, result := range results {
-		rest, err := filepath.Rel(evidence, out.Path(result))
-		if evidence != "" && err == nil && filepath.IsLocal(rest) {
+		target, targetErr := filepath.Abs(out.Path(result))
+		rest, err := filepath.Rel(base, target)
+		if evidence != "" && cmp.Or(baseErr, targetErr, err) == nil && filepath.IsLocal(rest) {
 			return fmt.Errorf("--evidence %s conflicts with the path of the results: use another file, such as %s",
 				evidence, out.Path("demo.rplog"))
 		}
