@@ -134,7 +134,8 @@ func (b *board) current() (months *prometheus.Registry, sessions []*metrics) {
 	return b.registry(), sessions
 }
 
-// serve serves /metrics for all months, and /readyz for the newest running month.
+// serve serves /metrics for all months, and /readyz for the newest running month. If no month is
+// running, /readyz reports that the party is neither running nor connected.
 func (b *board) serve(address string) (stop func(), err error) {
 	return serve(address, func(w http.ResponseWriter, r *http.Request) {
 		months, sessions := b.current()
@@ -147,6 +148,7 @@ func (b *board) serve(address string) (stop func(), err error) {
 		promhttp.HandlerFor(all, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
 	}, func(w http.ResponseWriter, r *http.Request) {
 		_, sessions := b.current()
-		append(sessions, new(metrics))[0].readyz(w, r)
+		idle := &metrics{connected: func() bool { return false }}
+		append(sessions, idle)[0].readyz(w, r)
 	})
 }

@@ -157,6 +157,24 @@ func TestHealth(t *testing.T) {
 	}
 }
 
+// While no month is running, there is no session whose log could be reachable.
+func TestHealthWithoutAMonth(t *testing.T) {
+	port, err := linktest.FreePorts(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := fmt.Sprint("127.0.0.1:", port)
+	stop, err := newBoard("alice", "", nil).serve(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	status, body := get(t, "http://"+address+"/readyz")
+	if status != http.StatusServiceUnavailable || !strings.Contains(body, `"running":false,"connected":false`) {
+		t.Errorf("readyz: %d %s", status, body)
+	}
+}
+
 // Every wait, however short, is measured from sending this party's message to receiving the peer's.
 func TestWaitedSeconds(t *testing.T) {
 	m, now := newMetrics("run", schema.Propagate, "alice"), time.Unix(1e9, 0)
