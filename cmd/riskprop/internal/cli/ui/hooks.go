@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"strings"
 
 	"github.com/rs/zerolog"
 
@@ -24,6 +25,8 @@ func (u *UI) showEvent(e client.Event) {
 	switch {
 	case e.Kind == client.Warning:
 		u.Warn("%s", e.Text)
+	case e.Kind == client.Outage && u.quiet && u.json.Load(): // Answer would discard the text
+		u.Detail("%s", strings.TrimSpace(e.Text))
 	case e.Kind == client.Outage: // shown even with --quiet, to explain why the party is waiting
 		u.Answer("%s", e.Text)
 	case u.quiet:

@@ -124,3 +124,14 @@ func TestQuietKeepsOutages(t *testing.T) {
 		}
 	}
 }
+
+func TestQuietJSONKeepsOutages(t *testing.T) {
+	stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
+	u := New(stdout, stderr, nil)
+	u.OnlyJSON()
+	u.Quiet(false)
+	u.showEvent(client.Event{Kind: client.Outage, Text: "  text"})
+	if stdout.Len() > 0 || stderr.String() != "riskprop: text\n" {
+		t.Errorf("stdout %q, stderr %q", stdout, stderr)
+	}
+}
