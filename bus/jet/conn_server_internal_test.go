@@ -66,6 +66,35 @@ func TestMinimumServerVersions(t *testing.T) {
 	}
 }
 
+// dropper is a server that accepts a login and drops the connection at the next ping. It sends no
+// version, so New sees none even if the client has already reconnected.
+type dropper struct{}
+
+func (dropper) InProcessConn() (net.Conn, error) {
+	client, server := net.Pipe()
+	go func() {
+		defer server.Close()
+		fmt.Fprint(server, "INFO {}\r\n")
+		lines := bufio.NewScanner(server)
+		lines.Scan() // CONNECT
+		lines.Scan() // PING
+		fmt.Fprint(server, "PONG\r\n")
+		lines.Scan()
+	}()
+	return client, nil
+}
+
+func TestNewReportsDroppedConnection(t *testing.T) {
+	nc, err := ConnectInProcess(dropper{}, "alice")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	if _, err := New(t.Context(), nc, Config{Stream: "RISK", Party: "alice"}); !errors.Is(err, errDisconnected) {
+		t.Errorf("got %v, want %v", err, errDisconnected)
+	}
+}
+
 // A leaf node reports its own name as the cluster name, but supports only one replica.
 func TestReplicasOnALeafNode(t *testing.T) {
 	for cluster, want := range map[string]int{"": 1, greeterName: 1, "east": clusterReplicas} {

@@ -216,6 +216,9 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 		}
 		cluster, version = InCluster(nc), nc.ConnectedServerVersion()
 	}
+	if version == "" {
+		return nil, fmt.Errorf("reach the NATS server: %w", errDisconnected)
+	}
 	if old := versionProblem(version, cfg.APIPrefix == MemberAPIPrefix, cluster); old != nil && !old.Warning {
 		return nil, old
 	}
