@@ -15,7 +15,9 @@ func TestReportWarnsOfUnsupportedTableShape(t *testing.T) {
 	const month = "2025-01"
 	l := newLeague(t)
 	l.export(month, 28, "alice")
-	l.label(reportsOf(0, 5, month))
+	// Learning rewrites the prepared data, and must preserve the warning.
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	l.label(reportsOf(0, 5, month+"-28"))
 	banner := func() string {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
@@ -24,6 +26,9 @@ func TestReportWarnsOfUnsupportedTableShape(t *testing.T) {
 		o, err := m.Run(ctx)
 		if o.LocalReport == "" {
 			t.Fatalf("%+v: %v", o, err)
+		}
+		if reasons := l.read("alice/data/" + month + "/alice/reasons.csv"); strings.Count(reasons, "\n") < 2 {
+			t.Fatalf("learning wrote no reasons: %q", reasons)
 		}
 		_, text, _ := strings.Cut(l.read(localFolder(month)+"/local-report.html"), `id="caveats"`)
 		text, _, _ = strings.Cut(text, "</p>")
