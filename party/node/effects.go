@@ -103,6 +103,9 @@ func (n *node) resolveConflict(effect party.Effect, err error) error {
 	case errors.Is(verdict, schema.ErrUntrusted):
 		return fmt.Errorf("writing %s: somebody else has written there (%w), so the session cannot continue: "+
 			"check the log's write permissions: %w", slot.Subject(), verdict, err)
+	case errors.Is(verdict, party.ErrInput) && slot.Part != schema.HeadPart: // unsigned, so the author is unknown
+		return fmt.Errorf("writing %s: %w, or somebody else has written there "+
+			"(if nothing has changed, check the log's write permissions): %w", slot.Subject(), verdict, err)
 	}
 	return fmt.Errorf("writing %s: %w: %w", slot.Subject(), verdict, err)
 }

@@ -278,6 +278,10 @@ func TestTakenSlot(t *testing.T) {
 	if !errors.Is(err, bus.ErrTaken) || !errors.Is(err, party.ErrInput) || !strings.Contains(err.Error(), slot.Subject()) {
 		t.Errorf("%v", err)
 	}
+	if !strings.Contains(err.Error(), "check the log's write permissions") ||
+		party.VerdictOf(err) != party.VerdictOf(party.ErrInput) {
+		t.Errorf("verdict %q: %v", party.VerdictOf(err), err)
+	}
 	if got := len(w.store.Records()); got != 2 { // the conflicting record and alice's message to herself
 		t.Errorf("%d records", got)
 	}
