@@ -42,7 +42,7 @@ func LoadSession(path string) (*Session, error) {
 }
 
 // parseMonthly parses data as a template for month, or as an ordinary session file if month is
-// empty.
+// empty. In a template every MONTH is replaced, even inside a word; an ordinary file is unchanged.
 func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	switch repeated := regexp.MustCompile(`(?m)^session:.*` + monthPlaceholder).Match(data); {
 	case repeated && month == "":
@@ -50,6 +50,8 @@ func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	case !repeated && month != "":
 		return nil, fmt.Errorf("%s: a month was given, so the session name must contain the placeholder %s",
 			file, monthPlaceholder)
+	case month == "":
+		return ParseSession(file, data)
 	}
 	return ParseSession(file, bytes.ReplaceAll(data, []byte(monthPlaceholder), []byte(month)))
 }

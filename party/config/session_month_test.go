@@ -34,6 +34,16 @@ func TestMonthly(t *testing.T) {
 	wantError(t, err, "cannot read: open once", "use the full file name, once.yaml")
 }
 
+func TestOrdinarySessionKeepsPlaceholder(t *testing.T) {
+	s, err := parseMonthly("f", []byte(strings.Replace(propagateText, "[wages, rent]", "[MONTHLY_FEE]", 1)), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(s.propagate.LeaveOut, ", "); got != "MONTHLY_FEE" {
+		t.Errorf("leave_out is %s, want MONTHLY_FEE", got)
+	}
+}
+
 func TestLastMonth(t *testing.T) {
 	for now, want := range map[string]string{
 		"2026-12-17T20:00:00Z": "2026-11", "2026-01-01T00:00:00Z": "2025-12", "2026-03-31T12:00:00Z": "2026-02", "2026-02-01T00:30:00+01:00": "2025-12",
