@@ -175,3 +175,12 @@ func (endlessReader) Read(p []byte) (int, error) { return len(p), nil }
 type failingReader struct{}
 
 func (failingReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
+
+func TestZeroPassphrase(t *testing.T) {
+	var p Passphrase
+	if got := p.String(); got != "the terminal" {
+		t.Errorf("the source is %q, want the terminal", got)
+	}
+	_, err := p.Read(t.Context())
+	wantError(t, err, "no passphrase file or command is set")
+}

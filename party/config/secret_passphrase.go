@@ -3,6 +3,7 @@ package config
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,16 +23,23 @@ type Passphrase struct {
 // Asked reports whether the user must be prompted for the passphrase.
 func (p Passphrase) Asked() bool { return p.File == "" && len(p.Command) == 0 }
 
-// String describes the file or command that supplies the passphrase.
+// String describes the source of the passphrase.
 func (p Passphrase) String() string {
+	if p.Asked() {
+		return "the terminal"
+	}
 	if p.File != "" {
 		return p.File
 	}
 	return "the output of " + p.Command[0]
 }
 
-// Read returns the passphrase from p.File or p.Command. The caller must wipe it.
+// Read returns the passphrase from p.File or p.Command. The caller must wipe it. Read never
+// prompts, and returns an error if neither is set.
 func (p Passphrase) Read(ctx context.Context) (line []byte, err error) {
+	if p.Asked() {
+		return nil, errors.New("no passphrase file or command is set")
+	}
 	var data []byte
 	if p.File != "" {
 		data, err = readFile(p.File, checkPrivate)
