@@ -84,7 +84,7 @@ func ParseServerURLs(list string) (addresses []*url.URL, err error) {
 				"with any user and password percent-encoded")
 		}
 		if address.Port() == "" && address.Scheme != "wss" {
-			address.Host += ":4222"
+			address.Host = strings.TrimSuffix(address.Host, ":") + ":4222" // "host:" has an empty port
 		}
 		addresses = append(addresses, address)
 	}

@@ -36,6 +36,7 @@ func TestParseServerURLs(t *testing.T) {
 		"nats://u:s3cret%@a":              "",
 		"nats://u:s3cret/x@a, nats://b:1": "",
 		"a,,b":                            "",
+		"nats://host:,[::1]:":             "[nats://host:4222 nats://[::1]:4222]",
 	} {
 		got, err := ParseServerURLs(list)
 		if (err != nil) != (want == "") || (err == nil && fmt.Sprint(got) != want) ||
