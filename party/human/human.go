@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 )
 
 // List joins names as in "a, b and c". An empty list gives "nobody".
@@ -24,12 +25,13 @@ func List(names []string) string {
 	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }
 
-// Capitalize upper-cases the first character of text, which must be ASCII.
+// Capitalize upper-cases the first character of text.
 func Capitalize(text string) string {
-	if text == "" {
-		return ""
+	first, size := utf8.DecodeRuneInString(text)
+	if first == utf8.RuneError { // empty, or invalid UTF-8
+		return text
 	}
-	return strings.ToUpper(text[:1]) + text[1:]
+	return string(unicode.ToUpper(first)) + text[size:]
 }
 
 // Duration formats seconds using at most two units, such as "3 min 20 s".

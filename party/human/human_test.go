@@ -48,3 +48,11 @@ func TestIterations(t *testing.T) {
 		}
 	}
 }
+
+func TestCapitalize(t *testing.T) {
+	for text, want := range map[string]string{"": "", "a b": "A b", "été": "Été", "€5": "€5", "\xffa": "\xffa"} {
+		if got := Capitalize(text); got != want {
+			t.Errorf("%q: %q, want %q", text, got, want)
+		}
+	}
+}
