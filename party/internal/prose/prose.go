@@ -14,10 +14,10 @@ import (
 	"riskprop/party/human"
 )
 
-// Percent formats a fraction as a whole percentage. It returns "< 1 %" for positive values below
-// 0.005.
+// Percent formats a fraction as a whole percentage. It returns "< 1 %" for positive values that
+// would round to zero.
 func Percent(share float64) string {
-	if share > 0 && share < 0.005 {
+	if share > 0 && share <= 0.005 { // 0.5 rounds to even
 		return "< 1 %"
 	}
 	return fmt.Sprintf("%.0f %%", 100*share)

@@ -10,3 +10,11 @@ func TestListed(t *testing.T) {
 		}
 	}
 }
+
+func TestPercent(t *testing.T) {
+	for share, want := range map[float64]string{0: "0 %", 0.0049: "< 1 %", 0.005: "< 1 %", 0.0051: "1 %", 1: "100 %"} {
+		if got := Percent(share); got != want {
+			t.Errorf("%v: %q, want %q", share, got, want)
+		}
+	}
+}
