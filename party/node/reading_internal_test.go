@@ -3,9 +3,12 @@ package node
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"riskprop/bus"
 	"riskprop/bus/mem"
+	"riskprop/party"
 	"riskprop/schema"
 )
 
@@ -35,4 +38,17 @@ func TestCachedPartsKeepTheirOrder(t *testing.T) {
 			t.Fatalf("found %06b: %v, %v", found, got, err)
 		}
 	}
+}
+
+// A closed Ticks channel must not turn the wait into a busy loop. If it does, this test hangs,
+// because the fake clock advances only while all goroutines are blocked.
+func TestAwaitWithheldWithClosedTicks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ticks := make(chan time.Time)
+		close(ticks)
+		n := &node{Config: Config{Machine: new(party.Machine), Ticks: ticks}, ctx: t.Context(), withheldMissing: true}
+		if err := n.awaitWithheld(); err != nil || n.backoff != minBackoff {
+			t.Errorf("backoff %v, error %v", n.backoff, err)
+		}
+	})
 }

@@ -41,10 +41,14 @@ func (n *node) awaitWithheld() error {
 	if err := n.reportWithheld(); err != nil {
 		return err
 	}
-	paused := time.After(n.backoff)
+	ticks, paused := n.Ticks, time.After(n.backoff)
 	for {
 		select {
-		case now := <-n.Ticks:
+		case now, ok := <-ticks:
+			if !ok {
+				ticks = nil // a closed channel is always ready
+				continue
+			}
 			w := &n.clock.waiting
 			if w.since.IsZero() {
 				w.since, w.reported = now, now
