@@ -207,9 +207,12 @@ func (k *Key) RerandomizeFullEach(stream func(i int) io.Reader, v *modular.Vecto
 // Check returns nil if every value in v is a unit modulo N, and thus a valid ciphertext, residue or
 // partial decryption. Otherwise the error wraps modular.ErrNotUnit and a *modular.ElementError with
 // the index of the first invalid value. The typical invalid value is zero.
-func (k *Key) Check(v *modular.Vector) error {
-	if index := v.NonUnit(); index >= 0 {
-		return fmt.Errorf("check ciphertexts: %w", &modular.ElementError{Index: index, Err: modular.ErrNotUnit})
+func (k *Key) Check(v *modular.Vector) error { return checkUnits(v, 0) }
+
+// checkUnits implements Check, adding offset to the index in the error.
+func checkUnits(v *modular.Vector, offset int) error {
+	if i := v.NonUnit(); i >= 0 {
+		return fmt.Errorf("check ciphertexts: %w", &modular.ElementError{Index: offset + i, Err: modular.ErrNotUnit})
 	}
 	return nil
 }
@@ -221,9 +224,8 @@ func (k *Key) CheckResidues(data []byte) error {
 	for chunk := range k.chunks(data) {
 		v, err := k.residues.Decode(chunk)
 		if err == nil {
-			err = k.Check(v)
-		}
-		if element := (*modular.ElementError)(nil); errors.As(err, &element) {
+			err = checkUnits(v, offset)
+		} else if element := (*modular.ElementError)(nil); errors.As(err, &element) {
 			element.Index += offset
 		}
 		if err != nil {

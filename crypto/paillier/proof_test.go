@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/big"
 	"slices"
+	"strings"
 	"testing"
 
 	"riskprop/crypto/modular"
@@ -70,7 +71,9 @@ func TestLongStatement(t *testing.T) {
 	for want, value := range map[error][]byte{modular.ErrNotUnit: make([]byte, width), modular.ErrRange: s.N.FillBytes(make([]byte, width))} {
 		copy(claim.Partials[last:], value)
 		var element *modular.ElementError
-		if err := s.key.CheckResidues(claim.Partials); !errors.Is(err, want) || !errors.As(err, &element) || element.Index != 16*times-1 {
+		err := s.key.CheckResidues(claim.Partials)
+		if !errors.Is(err, want) || !errors.As(err, &element) || element.Index != 16*times-1 ||
+			!strings.Contains(err.Error(), "element 33599:") {
 			t.Errorf("%v, want %v", err, want)
 		}
 	}
