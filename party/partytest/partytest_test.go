@@ -356,3 +356,28 @@ func TestCases(t *testing.T) {
 		t.Error("Try accepts an empty file of cases")
 	}
 }
+
+// If a crashed member cannot be restarted, the check must return that error.
+func TestFailingRestart(t *testing.T) {
+	s, errStart := session(t, ""), errors.New("cannot start")
+	start, started := s.Start, make(map[int]bool)
+	s.Start = func(member int) (*party.Machine, error) {
+		if started[member] {
+			return nil, errStart
+		}
+		started[member] = true
+		return start(member)
+	}
+	ref, err := s.Run()
+	if err != nil {
+		t.Fatal(err)
+	}
+	clear(started)
+	if _, err := ref.CrashAgainAndAgain(1, partytest.Live); !errors.Is(err, errStart) {
+		t.Errorf("CrashAgainAndAgain: %v", err)
+	}
+	clear(started)
+	if err := ref.Schedule(1); !errors.Is(err, errStart) {
+		t.Errorf("Schedule: %v", err)
+	}
+}

@@ -69,9 +69,10 @@ func (r *Reader) Err() error { return r.err }
 // Noise returns the number of heads that were ignored.
 func (r *Reader) Noise() int { return r.ignored }
 
-// Close drops the effects that the reader has not performed yet, as a crash would.
+// Close drops the effects that the reader has not performed yet, as a crash would. It does nothing
+// if r is nil, as it is after a failed restart.
 func (r *Reader) Close() {
-	if r.stop != nil {
+	if r != nil && r.stop != nil {
 		r.stop()
 		r.next = nil
 		r.stop = nil
