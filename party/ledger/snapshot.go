@@ -91,12 +91,14 @@ func (f Files) names() (names []string) {
 	return names
 }
 
-// renameFiles replaces the file name from[k] with to[k] at the start of each warning.
+// renameFiles replaces the file name from[k] with to[k] at the start of each warning. If several
+// names match, it uses the longest.
 func renameFiles(warnings, from, to []string) {
 	for i, warning := range warnings {
+		longest := 0
 		for k, name := range from {
-			if rest, found := strings.CutPrefix(warning, name); found {
-				warnings[i] = to[k] + rest
+			if rest, found := strings.CutPrefix(warning, name); found && len(name) >= longest {
+				warnings[i], longest = to[k]+rest, len(name)
 			}
 		}
 	}

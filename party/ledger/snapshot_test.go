@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"riskprop/crypto/fixed"
@@ -80,5 +81,13 @@ func TestSnapshotCoversAllFields(t *testing.T) {
 		if kind.NumField() != want {
 			t.Errorf("%v has %d fields, and its snapshot was written for %d", kind, kind.NumField(), want)
 		}
+	}
+}
+
+func TestRenameFilesWithCommonPrefix(t *testing.T) {
+	got := []string{"data.1:2: a", "data: b", "data.2: c", "other: d"}
+	renameFiles(got, []string{"data.1", "data", "data.2"}, []string{"A", "T", "M"})
+	if want := []string{"A:2: a", "T: b", "M: c", "other: d"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
