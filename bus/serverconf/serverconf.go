@@ -196,6 +196,9 @@ func (c Config) checkServers() (wrong problems) {
 	if !isQuotable(c.CA) {
 		wrong.add("CA file %q, want a path without control characters", c.CA)
 	}
+	if !isQuotable(c.Accounts) {
+		wrong.add("accounts file %q, want a path without control characters", c.Accounts)
+	}
 	if len(c.Servers) > 1 {
 		if !regexp.MustCompile(`^[A-Za-z0-9]{32,}$`).MatchString(c.RouteSecret) {
 			wrong.add("the route secret must consist of at least 32 letters and digits")

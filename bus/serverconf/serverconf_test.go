@@ -46,6 +46,7 @@ func TestConfigIsChecked(t *testing.T) {
 		"all servers or none":      func(c *serverconf.Config) { c.Servers[1].Cert, c.Servers[1].Key = "", "" },
 		"127.0.0.1 is used twice":  func(c *serverconf.Config) { c.Servers[1].Port = c.Servers[0].RoutePort },
 		"CA file \"\\x00\"":        func(c *serverconf.Config) { c.CA = "\x00" },
+		"accounts file \"a\\nb\"":  func(c *serverconf.Config) { c.Accounts = "a\nb" },
 		"want both or none":        func(c *serverconf.Config) { c.Servers[0].RouteCert = "" },
 		"route secret":             func(c *serverconf.Config) { c.RouteSecret = "short" },
 		"without TLS a server may listen on the loopback interface only, not on 0.0.0.0": func(c *serverconf.Config) {
