@@ -47,8 +47,8 @@ func TestDoneThenAborted(t *testing.T) {
 	}
 }
 
-// TestDoneThenAbortedInConfirm has bob try to abort after alice has confirmed. She must get her
-// result, even after a restart.
+// TestDoneThenAbortedInConfirm has bob sign an abort in the confirmation round, which reaches the
+// log after that round is decided. Alice must get her result, even after a restart.
 func TestDoneThenAbortedInConfirm(t *testing.T) {
 	w := newWorld(t)
 	alice, bob := w.voter(t, 0), w.voter(t, 1)
@@ -58,13 +58,18 @@ func TestDoneThenAbortedInConfirm(t *testing.T) {
 	w.sendHead(t, bob, 4)
 	bob.Close()
 	run(t, alice)
+	effect, ok := bob.Machine.Abort("charlie", "late")
+	if !ok || effect.Slot != headSlot(7, "bob") {
+		t.Fatalf("an abort is possible: %t, in %s", ok, effect.Slot.Subject())
+	}
 	run(t, bob)
-	effect, _ := bob.Machine.Abort("charlie", "late")
 	if err := w.log.Append(effect); err != nil {
 		t.Fatal(err)
 	}
-	if errs := runErrors(alice, w.voter(t, 0)); errs[0] != nil || errs[1] != nil {
-		t.Errorf("alice, and alice after a restart: %v", errs)
+	restarted := w.voter(t, 0)
+	run(t, alice, restarted)
+	if got, again := votes(t, alice.Machine), votes(t, restarted.Machine); got != "01" || again != "01" {
+		t.Errorf("alice has the votes %q, and %q after a restart", got, again)
 	}
 }
 
