@@ -80,9 +80,10 @@ func TestDivisibility(t *testing.T) {
 	var numbers []uint64
 	for _, near := range []uint64{2, 1 << 51, digitMask - 2} {
 		for offset := range uint64(3) {
-			for l := range Lanes { // values at or just above a multiple of one of the lane's primes
-				p := primes[offset%2][l]
-				numbers = append(numbers, min(near/p*p+offset, digitMask))
+			for _, row := range primes {
+				for _, p := range row { // values at or just above a multiple of each of the lane's primes
+					numbers = append(numbers, min(near/p*p+offset, digitMask))
+				}
 			}
 		}
 	}
