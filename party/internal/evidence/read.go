@@ -85,7 +85,7 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 	return bus.GetEach(ctx, r.Log, slots, func(slot schema.Slot, data []byte, err error) error {
 		subject := slot.Subject()
 		if missing[slot.To] >= maxMissing {
-			return nil // the result must not depend on how many parts were prefetched
+			return nil // ignore a prefetched part, so that prefetching cannot change the output
 		}
 		if errors.Is(err, bus.ErrNone) {
 			data, err = r.await(ctx, subject)

@@ -45,7 +45,7 @@ func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Ve
 var errSample = errors.New("the recomputed sample differs")
 
 func (j parsed) checkRandomizers(v *modular.Vector, sample int) error {
-	var want *modular.Vector // expected values of the sampled result and the product of all results
+	var want *modular.Vector // two expected values: the sampled result, then the product of all results
 	if numbers := j.numbers(); j.kind == units {
 		want = j.ring.Vector([]*big.Int{numbers[sample], j.ring.Vector(numbers).Product()}).Exp(j.n)
 	} else {

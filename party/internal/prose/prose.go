@@ -17,7 +17,7 @@ import (
 // Percent formats a fraction as a whole percentage. It returns "< 1 %" for positive values that
 // would round to zero.
 func Percent(share float64) string {
-	if share > 0 && share <= 0.005 { // 0.5 rounds to even
+	if share > 0 && share <= 0.005 { // exactly 0.5 % also rounds to zero
 		return "< 1 %"
 	}
 	return fmt.Sprintf("%.0f %%", 100*share)
@@ -46,8 +46,9 @@ func Count(n int, noun string) string {
 // Integer formats n with thousands separators.
 func Integer(n int) string { return english.Sprint(n) }
 
-// Listed returns how many entries to show of a list of length items. That is normally at most
-// limit, but one extra entry is allowed so that the list does not end in "and 1 more".
+// Listed returns how many of a list's entries to show, given that its length is items. The result
+// is normally at most limit, but one extra entry is allowed so that the list does not end in "and 1
+// more".
 func Listed(items, limit int) int {
 	if items == limit+1 {
 		return items

@@ -62,8 +62,8 @@ func (s *scenario) audit() (outcome, error) {
 	return public, public.compare(report.Sessions[0])
 }
 
-// auditor returns a state machine that audits the described session. If the session's key was
-// generated in a separate session, auditor replays that one first.
+// auditor returns a state machine that audits the given session. If the key was generated in a
+// separate session, auditor replays the key generation first.
 func (s *scenario) auditor(log bus.Log, described *session.Description) (*party.Machine, error) {
 	if described.Proto == schema.Keygen || described.Propagate.OwnKey() {
 		return described.Auditor(nil)

@@ -61,8 +61,8 @@ func (o outcome) confirms(own outcome) bool {
 	if (blames && blame.Private) || own.verdict == party.VerdictRefused {
 		return o.culprit == "" || o.culprit == own.culprit
 	}
-	// An abort takes effect without waiting for withheld parts, so the auditor may see the
-	// accusation but not the evidence.
+	// An abort takes effect without waiting for withheld parts. The auditor may therefore see an
+	// abort that blames a member, but not the parts that prove the fault.
 	unverifiedAbort := o.verdict == party.VerdictAborted && o.withheld
 	return (o.verdict == own.verdict || unverifiedAbort) && o.culprit == own.culprit && o.history == own.history
 }

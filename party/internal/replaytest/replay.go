@@ -21,7 +21,7 @@ import (
 // finiteLog is a log whose Tail returns errWaiting instead of blocking.
 type finiteLog struct {
 	bus.Log
-	appended bool // a new head was appended during Tail's latest caughtUp callback
+	appended bool // whether a new head was appended since Tail last reached the end of the log
 }
 
 // copyLogs copies the records of logs into one new log.

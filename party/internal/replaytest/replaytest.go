@@ -23,14 +23,14 @@ import (
 	"riskprop/schema"
 )
 
-// TB is the subset of testing.TB that property tests also implement.
+// TB is the subset of testing.TB that is also available in property-based tests.
 type TB interface {
 	Cleanup(func())
 	Errorf(format string, args ...any)
 }
 
-// NewLog returns an empty log that is replayed and audited when the test ends. For propagation
-// protocols 4 and 5, also pass the key generation's log.
+// NewLog returns an empty log that is replayed and audited when the test ends. If a propagation
+// takes its key from a separate session (protocols 4 and 5), pass that session's log as keygen.
 func NewLog(t TB, roster *schema.Roster, keygen ...*partytest.Log) *partytest.Log {
 	log := partytest.NewLog(roster)
 	Watch(t, keygen...)(log)
@@ -126,15 +126,15 @@ func (s *scenario) check(t TB) {
 	}
 }
 
-// checkRun checks that first, the original outcome of r, agrees with public, the auditor's outcome,
-// and that a restart reproduces it. Both checks require a finished run. It also checks that the
-// order in which parts arrive makes no difference.
+// checkRun checks that r's outcome does not depend on the order in which parts arrive. If r
+// finished, its original outcome (first) must also agree with the auditor's (public), and a restart
+// must reproduce it.
 func (s *scenario) checkRun(r run, first, public outcome) error {
 	if first.verdict.Ended() && !public.confirms(first) {
 		return fmt.Errorf("the first run gave %v, and the auditor has %v", first, public)
 	}
 	if r.start.Self() == "" {
-		return nil // r is an auditor's run, and s.audit has already replayed the log as an auditor
+		return nil // r belongs to an auditor, whose replay s.audit has already checked
 	}
 	if first.verdict.Ended() {
 		if restarted := s.restart(r.start, errors.Is(first.err, party.ErrDeadline)); !restarted.equal(first) {

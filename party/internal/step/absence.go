@@ -47,8 +47,9 @@ func (s Snapshot) readyEvent(view month.View) schema.MonthEvent {
 }
 
 // Pulse returns bank's heartbeat schedule. If the local clock is wrong, the schedule is empty until
-// heartbeats have appeared on the log. The first heartbeat makes the other banks start theirs, and
-// heartbeats slow down over time, so starting before Terms.StartBy would lengthen the grace period.
+// a heartbeat appears on the log. This keeps the bank from starting before Terms.StartBy, which
+// would make the others start too. Heartbeats slow down over time, so an early start would lengthen
+// the grace period.
 func (c Call) Pulse(fold *month.Fold, bank string, view month.View) month.Pulse {
 	pulse := fold.Pulse(bank, view)
 	if c.WrongClock && pulse.From != 0 {

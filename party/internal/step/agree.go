@@ -42,17 +42,16 @@ func (s Snapshot) agree() Step {
 	case s.Late:
 		return Step{Kind: Late}
 	case s.outOfAttempts(view) && s.Terms.Spare > 0 && !s.Fold.Scored(view):
-		// The month may appear to have no attempt left only because of a malicious party's claim.
-		// That party could retract the claim after this invocation exits, so that the month runs
-		// without this bank. Announce "paused", which makes the others wait longer before omitting
-		// the bank.
+		// A malicious party may have falsely claimed that no attempt is left. It could retract the
+		// claim after this invocation exits, and the month would run without this bank. Announce
+		// "paused", which makes the others wait longer before omitting the bank.
 		return s.conclude(schema.MonthPaused, Step{Kind: Spent, Session: session})
 	case s.outOfAttempts(view):
 		return s.conclude(schema.MonthStopped, Step{Kind: Spent, Session: session})
 	case s.WrongClock:
 		return s.conclude(schema.MonthFailed, Step{Kind: Clock})
 	case s.Mode == DryRun && (active || absent):
-		return Step{Kind: Checked, Session: session} // keep the state that another invocation announced
+		return Step{Kind: Checked, Session: session} // do not override another invocation's announcement
 	case s.Mode == DryRun:
 		return s.announce(schema.MonthChecked, session, Step{Kind: Checked, Session: session})
 	}
@@ -119,9 +118,9 @@ func (s Snapshot) attemptsBegun(view month.View) (n int) {
 	return n
 }
 
-// inBackoff reports whether the nth pause, measured from the start of the last attempt, is still
-// running. The parameter first is the length of pause 1 in seconds. Each later pause is twice as
-// long, up to maxPause.
+// inBackoff reports whether the bank must still pause before another attempt. The pause is measured
+// from the start of the last attempt. Its length in seconds is first * 2^(n-1), up to maxPause.
+// There is no pause if n < 1.
 func (s Snapshot) inBackoff(first int64, n int) bool {
 	if n < 1 {
 		return false

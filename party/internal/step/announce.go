@@ -47,9 +47,11 @@ func (s Snapshot) shouldPublish(event schema.MonthEvent, final bool) bool {
 	case final, !month.Waits(event.State):
 		return !repeats(s.Announced)
 	case repeats(s.Announced) && month.Waits(last.State):
-		return false // two processes of this bank would otherwise keep overriding each other's events
+		return false // stop two processes of this bank from repeatedly overriding each other's events
 	case s.Terms.Spare > 0 && !month.Waits(last.State):
-		return true // an idle bank must announce a waiting state to send heartbeats, or it may be omitted
+		// A waiting bank must publish this event before it can send heartbeats. Without them, it
+		// may be omitted.
+		return true
 	}
 	return !s.Fold.Throttled(s.Self, s.Now)
 }
@@ -69,9 +71,9 @@ func (s Snapshot) fresh(event schema.MonthEvent) bool {
 	return max(s.Now+lag-event.Time, event.Time-s.Now) < renewal
 }
 
-// conclude ends the invocation with lastStep. In Run mode, it first announces state if the bank is
-// connected. It tries to connect only to correct an earlier announcement, so a bank that has
-// announced nothing needs neither the servers nor its identity.
+// conclude ends the invocation with lastStep. In Run mode, a connected bank first announces the
+// given state. A disconnected bank tries to connect only if it must correct an earlier
+// announcement, so a bank that has announced nothing needs neither the servers nor its identity.
 func (s Snapshot) conclude(state schema.MonthState, lastStep Step) Step {
 	session := cmp.Or(lastStep.Session, s.Terms.Session)
 	announced := s.Record.Announced

@@ -42,9 +42,9 @@ func Next(s Snapshot) Step {
 	return s.agree()
 }
 
-// committed reports whether the bank may have sent scores in the given session, to which its data
-// are bound. It returns true for a session begun by release 0.3.0, whose progress is recorded only
-// on the log.
+// committed reports whether the bank may have sent scores in the session to which its data are
+// bound. It returns true for a session begun by release 0.3.0, because that release recorded
+// progress only on the log.
 func (s Snapshot) committed(bound string) bool {
 	return slices.Contains(s.Sent, bound) || s.Record.Finished() || s.Record.Attempt.Session != bound
 }
@@ -58,8 +58,8 @@ func (s Snapshot) reusable() bool {
 	return used && (r.Codes == "" || r.Codes == s.Inputs.Codes)
 }
 
-// inputs returns s.Inputs, substituting the recorded export digest if the export is missing and the
-// data are reusable.
+// inputs returns a copy of s.Inputs. If the export is missing but the prepared data are reusable,
+// the export digest is taken from s.Record.
 func (s Snapshot) inputs() Inputs {
 	in := s.Inputs
 	if in.Export == "" && s.reusable() {
@@ -107,9 +107,9 @@ func (s Snapshot) dataStep() (next Step, needed bool) {
 	case awaited:
 		return s.conclude(schema.MonthExport, Step{Kind: NoExport}), true
 	case s.Mode == Run && s.Record.Finished() && s.Record.Announced.State == schema.MonthDone:
-		// The month is being repeated, and the new run's events will supersede this bank's "done"
-		// event. Record "sent" instead, so that "done" is published again if these data are
-		// restored.
+		// The month is being repeated, so new events will supersede this bank's "done" event.
+		// Change the record to "sent", so that "done" is published again if the finished run's data
+		// are restored.
 		kept := s.Record
 		kept.Announced.State = schema.MonthSent
 		return Step{Kind: Save, Record: kept}, true
@@ -127,9 +127,9 @@ func (s Snapshot) dataStep() (next Step, needed bool) {
 	return Step{Kind: Load}, !s.Loaded
 }
 
-// bind returns a step that saves session in the record, which binds the data to it. This must
-// precede any write to the session. If members may be absent, the bank must first connect to learn
-// which ones are.
+// bind returns a step that binds the data to session by updating the record. The bank must do this
+// before it writes to the session. If the terms allow absent members, it must first connect to
+// learn who is absent.
 func (s Snapshot) bind(session string) Step {
 	var absent schema.Members
 	if s.Fold != nil {
@@ -145,9 +145,9 @@ func (s Snapshot) bind(session string) Step {
 
 func (s Snapshot) termsDigest() string { return hex.EncodeToString(s.Terms.Digest[:]) }
 
-// outdatedInputs reports whether the inputs have changed in a way that forbids sending scores from
-// the prepared data. If the terms allow only one attempt, the data cannot be replaced, so the only
-// such change is that the settings now hide reported accounts.
+// outdatedInputs reports whether a change in the inputs forbids sending scores from the prepared
+// data. If the terms allow only one attempt, the data cannot be replaced. Changes are then ignored,
+// unless the data reveal reported accounts that the settings now hide.
 func (s Snapshot) outdatedInputs() bool {
 	if s.Terms.Retries {
 		return s.stale()

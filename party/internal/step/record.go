@@ -30,23 +30,24 @@ type Record struct {
 	Visible  bool   `json:"visible,omitempty"`
 
 	Files string `json:"files,omitempty"` // digest of the export files alone; empty in release 0.3.0
-	// Refused is the value of Inputs.Export when a changed mapping last failed to read the
-	// unchanged export files. The existing data are kept while Inputs.Export has this value.
+	// Refused records that a changed mapping could not read the unchanged export files. It holds
+	// the Inputs.Export digest of the last such failure. The existing data are kept while that
+	// digest stays the same.
 	Refused string `json:"refused,omitempty"`
 
 	Alarms   alarm.List        `json:"alarms,omitempty"`   // alarms raised by the export or labels
 	Accepted string            `json:"accepted,omitempty"` // when a person accepted the alarms
 	Trained  map[string]int    `json:"trained,omitempty"`  // number of reports used for training, by month
-	Undated  map[string]string `json:"undated,omitempty"`  // month assigned to each undated report, by account
+	Undated  map[string]string `json:"undated,omitempty"`  // month assumed for each account reported without a date
 
 	Session    string   `json:"session,omitempty"`     // the session to which the data are bound
 	Labels     string   `json:"labels,omitempty"`      // digest of the labels and other inputs of report.html
 	LabelsFile string   `json:"labels_file,omitempty"` // path of the labels file; see config.LabelSource
 	TrainOn    []string `json:"train_on,omitempty"`    // additional labels that mean "reported"
-	Alerts     int      `json:"alerts,omitempty"`      // configured number of alerts, for analysis.Read
+	Alerts     int      `json:"alerts,omitempty"`      // configured number of alerts; used by analysis.Read
 
 	Failed string `json:"failed,omitempty"` // last session that failed with these data
-	Scored string `json:"scored,omitempty"` // Export digest used by an earlier run of the month
+	Scored string `json:"scored,omitempty"` // value of Export in an earlier run of the month
 
 	Attempt   Attempt      `json:"attempt,omitzero"`   // the bank's latest attempt
 	Announced Announcement `json:"announced,omitzero"` // the bank's latest event

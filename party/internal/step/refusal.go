@@ -39,9 +39,9 @@ func (s Snapshot) afterRefusal() Step {
 	return s.conclude(schema.MonthFailed, fail)
 }
 
-// mayResume reports whether the local record shows an attempt that the bank might resume although
-// nobody has accepted the alarms. isResuming confirms this from the log. mayResume returns false
-// once the bank has announced "alarm", because an earlier invocation then found nothing to resume.
+// mayResume reports whether the local record shows an attempt that might be resumed despite
+// unaccepted alarms. It returns false once the bank has announced "alarm", which means that an
+// earlier invocation found nothing to resume. isResuming makes the final check against the log.
 func (s Snapshot) mayResume() bool {
 	return s.Mode == Run && s.Terms.Owns(s.Record.Attempt.Session) && s.Record.Announced.State != schema.MonthAlarm
 }

@@ -27,9 +27,11 @@ type Snapshot struct {
 	Record  Record
 	Sent    []string // the month's sessions in which the bank has sent scores, or is about to
 	Results bool     // the scores of Record.Session exist on disk
-	Kept    string   // session under the current Terms whose data were archived when the month was repeated
+	Kept    string   // a session that belongs to the current Terms but whose data have been archived
 
-	Uploading bool // export files are still arriving; Inputs excludes them and no attempt begins
+	// Uploading is set while export files are still arriving. Inputs excludes those files, and no
+	// attempt begins in the meantime.
+	Uploading bool
 
 	Fold *month.Fold // the month's state as read from the log; nil if not connected
 	Call
@@ -56,7 +58,7 @@ type Call struct {
 	Sending     bool              // the first score is about to be sent
 	Ended       string            // a session that has ended without a result during [TakePart]
 	Unusable    string            // a session that the bank has begun with other data, or on another log
-	Refused     string            // equals Unusable if that session was begun with other data
+	Refused     string            // a session that the bank has begun with other data; also stored in Unusable
 	Announced   schema.MonthEvent // last event published by this invocation
 }
 
@@ -76,7 +78,7 @@ type Kind string
 
 // Steps after which the invocation continues.
 const (
-	Prepare    Kind = "prepare"     // build data from Inputs; Session, if set, rejected the old data
+	Prepare    Kind = "prepare"     // build data from Inputs; Session names any session that rejected the old data
 	Reuse      Kind = "reuse"       // like Prepare, but from the existing data instead of the export
 	Restore    Kind = "restore"     // make Session's archived data the month's current data again
 	Save       Kind = "save"        // write Record to monthly.json
@@ -87,7 +89,7 @@ const (
 	Announce   Kind = "announce"    // publish Event on the log
 	Wait       Kind = "wait"        // wait for the log or the inputs to change
 	TakePart   Kind = "take-part"   // run Session under Edition, omitting Absent, until the step changes
-	Withdraw   Kind = "withdraw"    // abort Session without blame; Absent lists any silent members
+	Withdraw   Kind = "withdraw"    // abort Session without blame; Absent lists any unresponsive members
 )
 
 // Steps that end the invocation.
@@ -95,12 +97,12 @@ const (
 	Idle      Kind = "idle"       // the bank is not a member
 	NoExport  Kind = "no-export"  // the export is missing or incomplete
 	Alarm     Kind = "alarm"      // a person must review and accept the alarms
-	Usable    Kind = "usable"     // the data of an earlier month are up to date
+	Usable    Kind = "usable"     // an earlier month's data are ready to use
 	Checked   Kind = "checked"    // a dry run has passed
 	Done      Kind = "done"       // Session has results; the report may need updating with new labels
 	Stop      Kind = "stop"       // the invocation was cancelled while waiting
-	Fail      Kind = "fail"       // report the error that set Call.Broken, Ended or Unusable
-	Hold      Kind = "hold"       // inputs or terms have changed, but no new attempt could replace Session
+	Fail      Kind = "fail"       // the inputs or Session caused an error; see Call.Broken, Ended and Unusable
+	Hold      Kind = "hold"       // Session can neither continue (as when inputs or terms change) nor be replaced
 	Late      Kind = "late"       // the deadline has passed
 	Clock     Kind = "clock"      // the local clock is wrong
 	OverLimit Kind = "over-limit" // the terms call for a new run, which would exceed max_runs

@@ -32,7 +32,9 @@ type Bank struct {
 	Scores string
 	State  string
 
-	LiteralMonths int // number of leading occurrences of MONTH in Data to treat literally
+	// LiteralMonths counts the leading occurrences of MONTH in Data that are not placeholders,
+	// because they belong to the path of the configuration file's folder.
+	LiteralMonths int
 }
 
 const placeholder = "MONTH"
@@ -53,8 +55,8 @@ func (b Bank) ByMonth() bool { return len(b.dataParts()) > 1 }
 // DataDir returns the folder of a month's data.
 func (b Bank) DataDir(m Month) string { return filepath.Clean(strings.Join(b.dataParts(), string(m))) }
 
-// KeptDir returns the folder in which the data that session used are archived when month m's data
-// are replaced.
+// KeptDir returns the archive folder for the given session's data. They are moved there when month
+// m's data are replaced.
 func (b Bank) KeptDir(m Month, session string) string { return keptDir(b.DataDir(m), session) }
 
 func keptDir(dir, session string) string { return dir + "." + session }
@@ -71,8 +73,8 @@ func (b Bank) SessionData(m Month, session string) (string, error) {
 	return KeptFor(b.DataDir(m), session), nil
 }
 
-// KeptFor returns the path of session's archived copy of the data folder dir, or dir if there is no
-// such copy.
+// KeptFor returns the path to which the data folder dir was archived for the given session. It
+// returns dir if there is no such archive.
 func KeptFor(dir, session string) string {
 	if kept := keptDir(dir, session); schema.ValidateSession(session) == nil && Exists(kept) {
 		return kept

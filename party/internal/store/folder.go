@@ -83,7 +83,8 @@ func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	switch session := cmp.Or(record.Session, record.Failed); {
 	case !Exists(dir):
 		return "", os.Rename(old, dir)
-	// If an unfinished session already has archived data, keep those: the session began with them.
+	// Do not replace an unfinished session's archive, which holds the data that the session began
+	// with.
 	case record.Finished(), session != "" && !Exists(b.KeptDir(m, session)):
 		if err := moveAside(b.KeptDir(m, session), moved); err != nil {
 			return "", err
@@ -111,7 +112,7 @@ func freePath(path string) string {
 	return path
 }
 
-// Moved is called after a user's folder is renamed because riskprop needs its name.
+// Moved is a callback that reports that a user's folder was renamed to resolve a name conflict.
 type Moved func(from, to string)
 
 // moveAside renames the file or folder at path, if any, to an unused name. Treating the name
@@ -169,7 +170,7 @@ func moveForeign(from, to string) error {
 // KeptSessions returns the IDs of month m's runs whose data [Bank.Settle] has archived in
 // [Bank.KeptDir].
 func (b Bank) KeptSessions(m Month) (sessions []string) {
-	dirs, _ := b.DataFolders(m) // the error is reported when the month is prepared
+	dirs, _ := b.DataFolders(m) // preparing the month's data will report any error
 	for _, dir := range dirs {
 		if record, _ := ReadRecord(dir); record.Session != "" && dir == b.KeptDir(m, record.Session) {
 			sessions = append(sessions, record.Session)

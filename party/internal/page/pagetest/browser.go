@@ -69,8 +69,9 @@ type Tab struct {
 }
 
 // Open serves html, runs the prepare actions and loads the page. The test fails if the page makes a
-// further request, throws an exception, opens a dialog or logs to the console, as a content
-// security policy violation does. Open replaces the previous page, whose test must have ended.
+// further request, throws an exception, opens a dialog or logs to the console. Content security
+// policy violations are logged there too. Open replaces the previous page, whose test must have
+// ended.
 func (b Browser) Open(t *testing.T, html []byte, prepare ...chromedp.Action[chromedp.Void]) Tab {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
