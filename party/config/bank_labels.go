@@ -21,7 +21,7 @@ const LabelFormatFile = "labels.yaml"
 
 const (
 	maxLabelsFile = 256 << 20 // bytes
-	maxLabelWords = 200       // limit on the label values that labels.yaml lists per outcome
+	maxLabelWords = 200       // maximum number of label values per outcome in labels.yaml
 )
 
 // LabelSource describes where a bank's labels are and how to read them.
@@ -30,7 +30,7 @@ type LabelSource struct {
 	TrainOn []string `json:"train_on"` // additional label values that mean "reported"
 	Monthly bool     `json:"-"`        // whether Path is a single file shared by all months
 
-	EveryLine bool   `json:"-"` // keep negative labels such as 0; see [ledger.JournalFormat]
+	EveryLine bool   `json:"-"` // whether to keep lines labelled 0, "no" or similar; see [ledger.JournalFormat]
 	Program   string `json:"-"` // optional path of the riskprop binary that converts xlsx and Parquet
 }
 
@@ -38,7 +38,7 @@ type LabelSource struct {
 // [LabelSource.Load] requires that file to exist. Otherwise the labels are in an optional
 // labels.csv, .xlsx or .parquet in dir.
 func LabelsOf(dir string) LabelSource {
-	record, err := store.PeekRecord(dir) // reads monthly.json; "riskprop monthly" reports it if corrupt
+	record, err := store.PeekRecord(dir) // "riskprop monthly" reports a corrupt monthly.json
 	s := LabelSource{Path: record.LabelsFile, TrainOn: record.TrainOn, Monthly: true}
 	if s.Path == "" {
 		s.Path, _ = os.Readlink(filepath.Join(dir, LabelsFile)) // release 0.3.0 stored the path as a symlink
@@ -69,9 +69,9 @@ func labelFiles(dir string) (paths []string) {
 	return paths
 }
 
-// resolveLabelFile finds a labels file that was saved in another format. If path has one of the
-// labelNames but does not exist, it returns the first of those files that exists in the same
-// folder. In all other cases it returns path.
+// resolveLabelFile finds a labels file that was saved in another format. If path does not exist and
+// its base name is in labelNames, it tries the other labelNames in the same folder. It returns the
+// first file found, or else path.
 func resolveLabelFile(path string) string {
 	present := labelFiles(filepath.Dir(path))
 	usual := slices.Contains(labelNames, filepath.Base(path))

@@ -47,7 +47,7 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	if len(rows) > 0 {
 		j = ledger.ReadJournal(ledger.File{Name: path, Data: rows}, f)
 	}
-	j.Layout = ledger.JournalLayout{Export: true} // discard the layout of the intermediate CSV
+	j.Layout = ledger.JournalLayout{Export: true} // the detected layout describes the child's CSV output
 	j.Warnings = append(j.Warnings, reply.Warnings...)
 	// The child's messages may quote cell values, which must not be logged. Split each message into
 	// location and cause, so that the location can be logged alone.

@@ -12,9 +12,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// FolderWarnings returns the warnings from [IgnoredFiles]. It adds another if the transactions file
-// in dir has changed size and its payments add up to less than the total that "riskprop prepare"
-// recorded. This is not an error, because users may edit the file.
+// FolderWarnings returns the warnings from [IgnoredFiles]. It also warns if the transactions file
+// in dir has a different size and a lower total amount than "riskprop prepare" recorded. Users may
+// edit the file, so the difference is not an error.
 func FolderWarnings(dir string) []string {
 	warnings := IgnoredFiles(dir)
 	path := filepath.Join(dir, TransactionsFile)
@@ -52,8 +52,8 @@ func readWrittenTotals(dir string) writtenTotals {
 	if totals.Written != nil {
 		return *totals.Written
 	}
-	// Releases up to 0.5.0 recorded only the total amount of the whole export. That equals this
-	// bank's total if the bank's daily counts account for every row.
+	// Releases up to 0.5.0 recorded only the total amount of the whole export. Use it if every row
+	// belongs to this bank, whose rows totals.Daily counts.
 	rows := 0.0
 	for _, count := range totals.Daily {
 		rows += count

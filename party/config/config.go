@@ -16,9 +16,9 @@
 // unknown or duplicate keys, anchors, aliases, tags, directives or multi-line strings. A value's
 // type is determined by its key, not its syntax: in "session: 2026" the value is the string "2026".
 //
-// Files are limited to 64 KiB, except for export mappings and bank code lists (512 KiB) and
-// invitations (4 MiB). Token count and bracket depth are checked before the YAML parser runs,
-// because the parser takes quadratic time and its stack grows with the nesting depth.
+// Configuration files are limited to 64 KiB, except for export mappings and bank code lists (512
+// KiB) and invitations (4 MiB). Token count and bracket depth are checked before the YAML parser
+// runs, because the parser takes quadratic time and its stack grows with the nesting depth.
 //
 // Each error is a single line that gives the file, the line and column if known, the field and a
 // suggested fix.

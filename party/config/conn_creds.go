@@ -19,8 +19,8 @@ var (
 // Login returns the callbacks for logging in to NATS servers that use JWT authentication (operator
 // mode). nkey is the public NATS key of the party's identity.
 //
-// The callbacks reread the file p.JWT or p.Creds on each call, and both are nil if neither is set.
-// sign is also nil unless that file contains a key to use instead of the identity's key.
+// The callbacks reread the file p.JWT or p.Creds on each call. If no file is configured, both
+// callbacks are nil. If the identity's key is to sign instead of a key from the file, sign is nil.
 func (p *Party) Login(nkey string) (jwt func() (string, error), sign func(nonce []byte) ([]byte, error), err error) {
 	creds := p.Creds
 	if p.JWT != "" {

@@ -102,9 +102,9 @@ func parseContext(path string, data []byte) (natsSettings, error) {
 	return s, nil
 }
 
-// addContext adds the settings of a nats context to s, which holds the settings from environment
-// variables and takes precedence. If s already has a login, the context's credentials are ignored,
-// except that its password can be combined with NATS_USER.
+// addContext adds the settings of a nats context to s. The settings already in s come from
+// environment variables and take precedence. If they include a login, the context's credentials are
+// ignored, except that its password can be combined with NATS_USER.
 func (s natsSettings) addContext(context natsSettings) {
 	hasLogin := s.loginKind() != nil
 	for key, setting := range context {
@@ -157,7 +157,7 @@ type Environment struct {
 	CA             string // path of the CA certificate file
 	InboxPrefix    string
 	TLS            bool // whether a setting other than the URL scheme requires TLS
-	Selected       bool // whether "nats context select" chose a context and none was loaded via NATS_CONTEXT
+	Selected       bool // whether "nats context select" chose a context but NATS_CONTEXT did not load one
 }
 
 // ReadEnvironment reads the nats CLI's environment variables and the context named by NATS_CONTEXT.

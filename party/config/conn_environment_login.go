@@ -107,7 +107,8 @@ func (p *Party) environmentLogin() (ServerLogin, error) {
 	return ServerLogin{}, nil
 }
 
-// login builds a login from s. key selects the method, and is the first key of a loginKinds entry.
+// login builds a login from s. key names the login method by its first setting in loginKinds, such
+// as "user" or "creds".
 func (s natsSettings) login(key string) (login ServerLogin, err error) {
 	setting := s[key]
 	login.Source = setting.source
@@ -190,7 +191,7 @@ func (p *Party) IgnoredSettings() (warnings []string) {
 	return warnings
 }
 
-// whyIgnored returns the reason why the setting key is ignored, or "" if it is used or redundant.
+// whyIgnored returns the reason why s[key] is ignored, or "" if the setting is used or redundant.
 func (p *Party) whyIgnored(s natsSettings, key string) string {
 	var overridden bool
 	switch {

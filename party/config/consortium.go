@@ -18,7 +18,7 @@ type Consortium struct {
 	Threshold int      // decryption requires Threshold+1 members
 	Members   []Public // sorted by name
 	Operator  Public
-	Auditor   *Public // may be nil
+	Auditor   *Public // nil if the consortium has no auditor
 	roster    *schema.Roster
 
 	// Former holds the other consortia that appear in the invitation, one per distinct roster,

@@ -42,11 +42,11 @@ const (
 	consortiumSection = "consortium.yaml"
 	earlierSection    = "earlier.yaml" // a consortium from before the first invitation; may be repeated
 	serversSection    = "servers.yaml"
-	logSection        = "log.yaml" // from its edition's month on, overrides the log name in serversSection
-	caSection         = "ca.pem"   // if empty, the system's root CAs are used
+	logSection        = "log.yaml" // overrides the log name in serversSection, starting in the edition's month
+	caSection         = "ca.pem"   // root CA certificates; if empty, the system's roots are used
 	sessionSection    = "session.yaml"
 	codesSection      = "codes.yaml"
-	version2Section   = "version 2" // empty; upgrades an invitation that began with version 1
+	version2Section   = "version 2" // empty section that upgrades a version 1 invitation
 )
 
 func invitationHeader(version int) string {
@@ -63,8 +63,8 @@ type Invitation struct {
 	sections []section
 	months   []string // first month of each edition, sorted; "" means from the start
 
-	// suppliedLog is the log name that Party.Log took from this invitation, if any. A different
-	// Party.Log means that the user chose the log explicitly.
+	// suppliedLog is the log name, if any, that was copied from this invitation to Party.Log. If
+	// Party.Log differs from it, the user chose the log explicitly.
 	suppliedLog string
 }
 
@@ -126,16 +126,16 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 			return ParseInvitation(path, candidate)
 		}
 	}
-	// Omit the file's fingerprint from the error, or users would copy it without verifying it.
+	// Omit the file's actual fingerprint from the error. Users would copy it instead of asking the
+	// operator.
 	return nil, fmt.Errorf("%s does not match this fingerprint: check with the operator that the %d digits are "+
 		"the invitation fingerprint from riskprop invite, not the consortium fingerprint; "+
 		"if so, the file is another edition or was modified, so ask for it again as an attachment",
 		path, 2*len(want))
 }
 
-// trailingSpace matches whitespace that copying and pasting may append to lines. plainText must not
-// strip it, because the original invitation may also have trailing whitespace, which its digest
-// covers.
+// trailingSpace matches whitespace that copying and pasting may append to lines. plainText must
+// keep such whitespace, because it may be part of the original invitation and thus of the digest.
 var trailingSpace = regexp.MustCompile(`(?m)[ \t]+$`)
 
 func errNoInvitation(file string) error {
@@ -208,7 +208,7 @@ func plainText(data []byte) []byte {
 
 func isInvisible(r rune) bool { return !unicode.IsGraphic(r) && r != '\n' && r != '\t' }
 
-// parse checks the data of a section, and fills in the other fields.
+// parse validates s.data, and stores its summary and parsed contents in s.
 func (s *section) parse(source string) (err error) {
 	s.summary = settingsOf(s.data)
 	switch s.name {
@@ -217,7 +217,7 @@ func (s *section) parse(source string) (err error) {
 			return err
 		}
 		s.summary = s.consortium.summary()
-		if s.name == earlierSection { // a unique name keeps these sections from overriding each other
+		if s.name == earlierSection { // make the name unique, since there may be several earlier consortia
 			s.name += s.consortium.Fingerprint()
 			s.from = ""
 		}

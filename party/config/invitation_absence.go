@@ -14,10 +14,9 @@ type MonthlyAbsence struct {
 	Spare   int    `json:"spare"`
 	StartBy string `json:"start_by,omitempty"` // the session template's start_by value; empty if Spare is 0
 
-	// PossibleThreshold and PossibleSpare describe how other terms could allow more than Spare
-	// absences. PossibleThreshold is the highest threshold, up to the agreed one, that would do so
-	// if start_by were set. PossibleSpare is the number of absences it would allow. Both are 0 if
-	// there is no such threshold.
+	// PossibleThreshold is the highest threshold, up to the agreed one, that would allow more than
+	// Spare absences if start_by were set. PossibleSpare is the number of absences it would allow.
+	// Both are 0 if there is no such threshold.
 	PossibleThreshold int `json:"possible_threshold,omitempty"`
 	PossibleSpare     int `json:"possible_spare,omitempty"`
 

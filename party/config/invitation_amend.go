@@ -22,15 +22,15 @@ import (
 // Amendment is a change to an invitation. Empty fields leave the corresponding terms unchanged.
 type Amendment struct {
 	// From is the first month affected. It defaults to the current month, or to the invitation's
-	// first month if that is later. A first edition by default covers all months, or starts with
-	// the previous month if Log ends in -YEAR or -MONTH.
+	// first month if that is later. In a first edition, an empty From covers all months, unless Log
+	// ends in -YEAR or -MONTH. In that case From defaults to the previous month.
 	From       string
 	Consortium *Consortium
 	Earlier    []*Consortium // consortia that used the log before there was an invitation
 	Servers    []string
 	Log        string // log name; a -YEAR or -MONTH suffix means one log per period (docs/operations.md)
 
-	SharedAccount *bool // all parties use one NATS account
+	SharedAccount *bool // whether all parties use one NATS account
 	AllowNonTLS   bool  // allow unencrypted nats:// addresses of remote hosts in Servers
 
 	// Paths of the files to embed. A CA of "none" selects the system's root CAs.
@@ -177,10 +177,10 @@ func serverSettings(sharedAccount, allowNonTLS bool) (lines []string) {
 	return lines
 }
 
-// adaptTemplate checks the amendment's session template, if any, against the members in the given
-// month. Checking before the template is embedded lets errors cite lines of the original file. For
-// a version 1 invitation, it also removes start_by and mean_score from the template in sections, so
-// that release 0.3.0 can read it.
+// adaptTemplate checks the amendment's session template, if any, against the given month's members.
+// It runs before the template is embedded, so errors can cite lines of the original file. For a
+// version 1 invitation, it also edits sections to remove start_by and mean_score, which release
+// 0.3.0 cannot read.
 func (v *Invitation) adaptTemplate(sections []txtar.File, a Amendment, month string) error {
 	if a.Session == "" {
 		return nil

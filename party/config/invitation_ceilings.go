@@ -36,8 +36,8 @@ func (m *mapping) ceilings(s *Session) {
 	}
 }
 
-// CheckCeilings returns an error unless the session's ceilings, if any, cover exactly the members
-// of c, including absent ones. It is exported for riskprop's own commands.
+// CheckCeilings returns an error if the session has ceilings and they omit a member of c or name a
+// non-member. Absent banks count as members. The method is exported for riskprop's own commands.
 func (s *Session) CheckCeilings(c *Consortium) error {
 	const hint = "; when the members change, run invite with both their public files and --session"
 	members := slices.Concat(c.roster.Names(), c.Absent)
@@ -63,8 +63,8 @@ func (s *Session) ceiling(bank string) int {
 	return cmp.Or(s.Ceilings[bank], int(s.propagate.MaxAccounts), schema.MaxAccounts)
 }
 
-// CheckAccounts returns an error if a bank has more accounts than max_accounts allows it, and a
-// warning if it is near that number. It is exported for riskprop's own commands.
+// CheckAccounts returns an error if accounts exceeds the bank's max_accounts limit, and a warning
+// if accounts is near that limit. It is exported for riskprop's own commands.
 func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, err error) {
 	limit := s.ceiling(bank)
 	text := fmt.Sprintf("%s has %d accounts, and the session's max_accounts is %d", bank, accounts, limit)
@@ -85,7 +85,7 @@ func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, e
 // MonthlyCeilings lists the banks' ceilings for a range of months.
 type MonthlyCeilings struct {
 	Months
-	Banks []Ceiling `json:"banks"` // empty if no ceilings were agreed
+	Banks []Ceiling `json:"banks"` // each bank's ceiling; empty if none were agreed
 }
 
 // Ceiling limits how many accounts a bank may announce and how many scores it may receive.
@@ -109,8 +109,8 @@ func (v *Invitation) Ceilings() []MonthlyCeilings {
 	return all
 }
 
-// ceilings returns the per-bank ceilings, sorted by name. If there are none, the result is empty
-// but non-nil when the terms set alert_share or open_share, and nil otherwise.
+// ceilings returns the per-bank ceilings, sorted by name. The result is non-nil, though possibly
+// empty, if and only if the terms set ceilings, alert_share or open_share.
 func (t terms) ceilings() []Ceiling {
 	s := t.sample()
 	scores := s.propagate.Opened

@@ -15,7 +15,7 @@ import (
 // codes holds the export mapping settings that all banks share.
 type codes struct {
 	banks map[string]string // member names by bank code
-	zone  *time.Location    // nil if not set
+	zone  *time.Location    // agreed time zone; nil if not set
 
 	currency string // base currency; empty if not set
 	rates    map[string]Rate
@@ -51,7 +51,8 @@ var listedCode = regexp.MustCompile(`^([A-Z0-9]{8}|[A-Z0-9]{11}|[a-z0-9]{8}|[a-z
 // from the unsplit keys.
 func SplitCodes(banks map[string]string) map[string]string {
 	split := make(map[string]string)
-	short := func(word string) bool { return len(word) < 8 } // a short word may be part of a code with spaces
+	// A single code may contain spaces, so a key with short words is not split at spaces.
+	short := func(word string) bool { return len(word) < 8 }
 	for _, key := range slices.Sorted(maps.Keys(banks)) {
 		list := strings.FieldsFunc(key, func(r rune) bool { return strings.ContainsRune(",;/|", r) })
 		if len(list) == 1 && !slices.ContainsFunc(strings.Fields(list[0]), short) {

@@ -9,17 +9,17 @@ import (
 	"riskprop/party/dates"
 )
 
-// When terms are reviewed, every month from monthsBack before the present to monthsAhead after it
-// is compared, because MONTH can appear anywhere in a session template. monthsBack matches how far
-// back "riskprop monthly" looks. Outside this range, bisection finds the months in which the
-// warnings change, as when a deadline relative to MONTH becomes later than a fixed deadline.
+// MONTH can appear anywhere in a session template, so old and new terms are compared month by
+// month, from monthsBack months ago to monthsAhead months ahead. monthsBack matches how far back
+// "riskprop monthly" looks. Outside this range, bisection finds the months in which the warnings
+// change. For example, a deadline relative to MONTH may become later than a fixed deadline.
 const (
 	monthsBack  = 120
 	monthsAhead = 36
 )
 
 // distantPast and distantFuture serve as the bounds of an open-ended range of months. They are
-// chosen so that a template's times relative to MONTH are still valid in these months.
+// chosen so that substituting them for MONTH in a template still gives valid times.
 const (
 	distantPast   = "1970-02"
 	distantFuture = "9996-12"

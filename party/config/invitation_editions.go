@@ -11,7 +11,7 @@ import (
 // refer to several months, MonthOf picks the month for which an edition of v uses that ID. v may be
 // nil. The method is exported for riskprop's own commands.
 func (v *Invitation) MonthOf(session string) string {
-	var candidates []string // session IDs from a template always contain their month
+	var candidates []string // months that appear in the ID; a template's ID must contain its month
 	for end := len(lastMonth); end <= len(session); end++ {
 		if month := session[end-len(lastMonth) : end]; IsMonth(month) {
 			candidates = append(candidates, month)
@@ -32,9 +32,8 @@ func (v *Invitation) MonthOf(session string) string {
 	return only
 }
 
-// Invited returns the consortium that c.Invitation specifies for session, which is a session ID or
-// a month. It returns nil if there is no invitation, the month is unknown, or no edition covers the
-// month.
+// Invited returns the consortium that c.Invitation specifies for the given session ID or month. It
+// returns nil if there is no invitation, the month is unknown, or no edition covers the month.
 func (c *Consortium) Invited(session string) *Consortium {
 	month := c.Invitation.MonthOf(session)
 	if c.Invitation == nil || month == "" {
@@ -61,8 +60,8 @@ func (v *Invitation) History(month string) (history []Terms) {
 	return history
 }
 
-// EarlierRuns returns the IDs of the month's runs before the given session, oldest first, or nil if
-// that session does not repeat the month. It is exported for riskprop's own commands.
+// EarlierRuns returns the IDs of the month's runs before the given session, oldest first. It
+// returns nil if the session is not a repeat run. It is exported for riskprop's own commands.
 func (v *Invitation) EarlierRuns(month, session string) []string {
 	repeats := v.repeats(month)
 	repeat, found := repeats[session]

@@ -16,12 +16,12 @@ import (
 type Excerpt struct {
 	Version  uint8          `json:"version"`
 	Log      string         `json:"log"`
-	Manifest []byte         `json:"manifest"` // encoded manifest of the first attempt, with all members
+	Manifest []byte         `json:"manifest"` // encoded manifest of the first attempt, assuming no member is absent
 	Codes    []byte         `json:"codes"`    // digest of the codes section; see Terms.Codes
-	StartBy  int64          `json:"start_by"` // Unix time, or 0
+	StartBy  int64          `json:"start_by"` // start_by as a Unix time, or 0 if not set
 	Ceilings map[string]int `json:"ceilings,omitempty"`
 
-	MeanScore uint32 `json:"mean_score,omitempty"` // in units of 1/schema.ShareUnit
+	MeanScore uint32 `json:"mean_score,omitempty"` // target mean of initial scores, times schema.ShareUnit
 }
 
 // Excerpt returns the values hashed into t.Digest. t.Consortium must not be nil.
