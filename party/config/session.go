@@ -50,24 +50,24 @@ const (
 // already been prepared. Small batches need more attempts, at two rounds each. With AVX512-IFMA and
 // the default batch size, a key takes 2.2 s of CPU time. Batches of 640 would save 3 %.
 
-// Session holds the session parameters, which are the same for all parties. It must be created by
-// [Parameters.Session], [LoadSession] or [ParseSession].
+// Session holds the session parameters, which are the same for all parties. A struct literal is not
+// valid; use a function such as [Parameters.Session], [LoadSession] or [ParseSession].
 type Session struct {
-	Version uint8  // file and manifest version, which selects the protocol; read-only
+	Version uint8  // version of the session file, which selects the protocol; read-only
 	Kind    string // schema.Keygen or schema.Propagate; read-only
 	ID      string // identifies a run; change it to start another with the same parameters
 
-	// Changing Deadline or Grace does not alter the signed manifest, but this party acts on the new
-	// values: it aborts the session for everyone at Deadline, and votes to exclude silent members
-	// after Grace. To pause a run, cancel its context instead.
+	// Deadline and Grace are this party's time limits. It aborts the session for everyone at
+	// Deadline, and votes to exclude silent members after Grace. Changes to them take effect, but
+	// do not alter the signed manifest. To pause a run, cancel its context instead.
 	Deadline time.Time     // in UTC; zero means no deadline
 	Grace    time.Duration // how long to wait for silent members when decrypting the scores
 
 	Warnings []string // warnings about valid but possibly unintended settings
 
-	// StartBy, Ceilings and MeanScore are not in the manifest. In a monthly run, members agree on
-	// them through [Terms.Digest].
-	StartBy  time.Time      // time after which the month may run without late members; zero means never
+	// StartBy, Ceilings and MeanScore are terms of a monthly run. They are not in the manifest, so
+	// members agree on them through [Terms.Digest].
+	StartBy  time.Time      // time at which the grace period for late members begins; zero means wait for all
 	Ceilings map[string]int // maximum number of accounts each member may announce; nil if not agreed
 	// MeanScore, if non-zero, is the mean to which a monthly run scales the initial scores. A
 	// standalone session does not scale them, but warns if their mean is too far from this value.

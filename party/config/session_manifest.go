@@ -29,8 +29,8 @@ func (s *Session) Renamed(id string) *Session {
 	return &renamed
 }
 
-// KeySession returns the ID of the session that generates the key: s.ID for a key generation, and
-// "" for version 3, which has no separate key session.
+// KeySession returns the ID of the session that generates the key. A key generation returns its own
+// ID. A version 3 session returns "", since it has no separate key session.
 func (s *Session) KeySession() string {
 	if s.Kind == schema.Keygen {
 		return s.ID
@@ -79,7 +79,7 @@ func (s *Session) check(kind string) error {
 		return errors.New("a config.Session literal has no parameters: use Parameters.Session or config.LoadSession")
 	case s.Kind != kind:
 		return fmt.Errorf("%s: session kind is %s, expected %s", s.file, s.Kind, kind)
-	case s.Version != version: // detection of a rolled-back log relies on s.Version
+	case s.Version != version: // s.Version affects how a party detects that the log was rolled back
 		return errors.New("the session's Version or Kind was changed: set them in the session file")
 	case s.Grace < 0:
 		return fmt.Errorf("the session's Grace must not be negative, got %v", s.Grace)

@@ -21,9 +21,9 @@ func useNeighbourhood(p *schema.PropagateManifest) {
 	p.WeightBits = neighbourhoodWeightBits
 }
 
-// useAlerts sets p.AlertShare and lowers the default precision of scores and weights, since the
-// values by which alerts are ranked have only 26 fractional bits (PROTOCOL.md, section 4). Call it
-// after selecting the method.
+// useAlerts sets p.AlertShare. It also lowers the default precision of scores and weights, since
+// alerts are ranked with only 26 fractional bits (PROTOCOL.md, section 4). Call it after selecting
+// the method.
 func useAlerts(p *schema.PropagateManifest, share uint32) {
 	p.AlertShare = share
 	p.ScoreBits, p.WeightBits = 24, 28

@@ -37,19 +37,19 @@ type Parameters struct {
 	Noise     float64      // standard deviation (0 to 1) of the noise added to outgoing scores
 	OpenShare float64      // fraction of each bank's scores to release (neighbourhood only); 0 means all
 
-	// AlertShare, if non-zero, is the fraction of each bank's accounts that can become alerts; no
-	// other scores are revealed. It selects protocol 6 and cannot be combined with Noise or
-	// OpenShare.
+	// AlertShare, if non-zero, is the fraction of each bank's accounts that can become alerts. No
+	// other scores are revealed. Setting it selects protocol version 6. It cannot be combined with
+	// Noise or OpenShare.
 	AlertShare float64
 
 	// HubLimit, if non-zero, is the [Party.HubLimit] of every bank in a local run. It requires the
 	// neighbourhood method.
 	HubLimit uint32
 
-	// Covers identifies the input data, such as 2026-11. A bank refuses to send scores in more than
-	// MaxRuns sessions with the same Covers, because each session reveals more. If MaxRuns is 0,
-	// any limit from earlier sessions still applies. A local run uses fresh identities, so earlier
-	// runs do not count towards its limit.
+	// Covers is a label, such as 2026-11, for the input data. Each session reveals more about that
+	// data, so a bank sends scores in at most MaxRuns sessions with the same label. If MaxRuns is
+	// 0, any limit from earlier sessions still applies. A local run uses fresh identities, so
+	// earlier runs do not count towards its limit.
 	Covers  string
 	MaxRuns uint32
 
@@ -69,7 +69,7 @@ func defaultPropagate() schema.PropagateManifest {
 		MaxEdges: schema.MaxEdges2, Grace: uint32(defaultGrace / time.Second)}
 }
 
-// Deltas returns p.Delta. If that is empty, the flow method defaults to three iterations of 0.8.
+// Deltas returns p.Delta. If that is empty and the method is flow, it returns {0.8, 0.8, 0.8}.
 func (p Parameters) Deltas() []float64 {
 	if len(p.Delta) == 0 && p.Method != schema.Neighbourhood {
 		return []float64{0.8, 0.8, 0.8}

@@ -103,8 +103,8 @@ func withCause(err error, data []byte) error {
 	return err
 }
 
-// plainSpace replaces no-break spaces, common in text copied from web pages, with ordinary spaces.
-// It also converts CR and CRLF to LF, since the lexer would otherwise miscount lines.
+// plainSpace replaces no-break spaces with ordinary spaces, since text copied from web pages often
+// contains them. It also converts CR and CRLF to LF, which keeps the lexer's line count correct.
 var plainSpace = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ", "\u202f", " ")
 
 // isControl reports whether r is an ASCII control character other than tab, CR or LF.

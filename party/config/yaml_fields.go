@@ -64,7 +64,7 @@ func open(doc *document, data []byte, keys []string) *mapping {
 		return &mapping{doc: doc}
 	}
 	m := doc.mapping("", top, append([]string{"version"}, keys...))
-	keysErr := doc.err // an unsupported version takes precedence over this error
+	keysErr := doc.err // set aside, so that an unsupported version is reported first
 	doc.err = nil
 	switch version := int(m.count("version", 1<<31-1)); {
 	case doc.err != nil || version == fileVersion:

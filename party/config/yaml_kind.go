@@ -7,7 +7,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// kinds identifies the types of configuration file, each by a top-level key unique to it.
+// kinds lists the file types that checkKind recognizes, each with a characteristic top-level key.
 var kinds = []struct{ key, description string }{
 	{"seed", "the SECRET identity of a party, with which anybody can act in its name: if it has left its owner, " +
 		"destroy this copy and tell the owner, who needs a new identity (riskprop init)"},
@@ -18,8 +18,8 @@ var kinds = []struct{ key, description string }{
 	{"transactions", "a mapping, for --map"},
 }
 
-// checkKind detects a configuration file of the wrong type. If top has an identifying key from
-// kinds that is not among the allowed keys, it returns an error naming the file's actual type.
+// checkKind returns an error naming the file's actual type if it is not the expected one. It looks
+// in top for a key that is listed in kinds but not allowed by keys.
 func checkKind(file string, top *ast.MappingNode, keys []string) error {
 	for _, kind := range kinds {
 		has := slices.ContainsFunc(top.Values, func(v *ast.MappingValueNode) bool {

@@ -16,7 +16,7 @@ import (
 type Stamp struct {
 	Wall   time.Time      // wall-clock time as written, stored as if it were UTC
 	Timed  bool           // whether a time of day was given
-	Zone   *time.Location // nil if no known time zone was given
+	Zone   *time.Location // time zone, or nil if it was missing or unknown
 	Unread bool           // whether unrecognized text followed the date or time
 }
 
@@ -31,8 +31,7 @@ func newDateForm(order, date string) dateForm {
 	return dateForm{regexp.MustCompile(before + date + `(\D.*|\d{4}(?:\d\d)?(?:\D.*)?)?$`), order}
 }
 
-// Date formats that a Parser accepts in addition to its layout, unless the layout makes them
-// ambiguous.
+// A Parser also accepts these date formats, unless they could be confused with its layout.
 var (
 	yearFirst   = newDateForm("YMD", `(\d{4})[-/.](\d\d?|\pL+)[-/.](\d\d?)`)
 	compactDate = newDateForm("YMD", `((?:19|20)\d\d)(\d\d)(\d\d)`)
@@ -50,7 +49,9 @@ type Parser struct {
 	forms  []dateForm
 	serial bool                      // treat numbers as spreadsheet serial dates
 	zones  map[string]*time.Location // cache of time zone lookups
-	Typed  bool                      // input is from a Parquet or xlsx date cell, so ISO dates are always accepted
+	// Typed indicates that the input comes from a Parquet or xlsx date cell. ISO dates are then
+	// accepted whatever the layout.
+	Typed bool
 }
 
 // NewParser returns a parser for a layout such as DD.MM.YYYY. The special layout "serial" selects

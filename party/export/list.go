@@ -43,7 +43,7 @@ var (
 	// commits.
 	started = regexp.MustCompile(`^_started_(vacuum)?\d+$`)
 	commit  = regexp.MustCompile(`^_committed_(vacuum)?\d+$`)
-	// protobuf matches the content of Athena's .metadata files, which has control characters.
+	// protobuf recognizes Athena's binary .metadata files by their control characters.
 	protobuf = regexp.MustCompile(`(?s)^[\x00-\x1e].*[\x02-\x08\x0e-\x19\x1b]`)
 	// textPart matches the names of the numbered text files (part files) into which Spark,
 	// BigQuery, Hive and Redshift split a table.
@@ -74,10 +74,10 @@ type File struct {
 // List returns the files under dir in [fs.WalkDir] order. It follows symbolic links, skips non-data
 // files and does not parse tables.
 //
-// If an upload or job is unfinished, or a table's files do not match the job's manifest, List
-// returns both the files and an error wrapping [ErrUnfinished]. Files with temporary names are
-// omitted. A missing dir yields no files, but a dangling link is an error wrapping
-// [fs.ErrNotExist]. If dir is itself a data file, it is listed as ".".
+// If the export is still being written or uploaded, or its files do not match a manifest (a file
+// list delivered with them), List returns both the files and an error wrapping [ErrUnfinished].
+// Files with temporary names are omitted. A missing dir yields no files, but a dangling link is an
+// error wrapping [fs.ErrNotExist]. If dir is itself a data file, it is listed as ".".
 func List(dir string) ([]File, error) {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -127,7 +127,7 @@ func (l *listing) add(file, name string, parents []fs.FileInfo) error {
 		if _, err := os.Stat(filepath.Join(filepath.Dir(file), committed)); err != nil {
 			l.markUnfinished(file)
 		}
-	case upload.MatchString(info.Name()): // an incomplete upload passed directly to List, as by a shell glob
+	case upload.MatchString(info.Name()): // a shell glob can pass an incomplete upload directly to List
 		l.markUnfinished(file)
 	case marker.MatchString(info.Name()), isTrigger(file), info.Size() == 0 && MayBeEmptyPart(info):
 	default:
@@ -205,7 +205,7 @@ func readStart(path string) (start []byte, ok bool) {
 // MayBeEmptyPart reports whether a file's name and size suggest an empty part of a table that is
 // split across files. If the size is not 0, the caller must check that the file has no rows.
 func MayBeEmptyPart(info fs.FileInfo) bool {
-	// A zero-byte compressed file is a failed copy, not an empty part.
+	// Even empty data compresses to a few bytes, so a zero-byte file is a failed copy.
 	if ext := filepath.Ext(info.Name()); info.Size() == 0 && (ext == ".gz" || ext == ".zst") {
 		return false
 	}
@@ -219,8 +219,8 @@ var tableLogs = []string{"_delta_log", ".hoodie", "metadata/*.metadata.json", "_
 const superseded = "%s: the files of an overwriting job, a stream, or a Delta, " +
 	"Hudi or Iceberg table may have duplicate or missing rows: export the table to a new folder"
 
-// tableSubfolder matches subfolders that a user or shell glob may pass instead of the table's root:
-// partitions, logs and Iceberg's data folder.
+// tableSubfolder matches a table's partition and log folders, and Iceberg's data folder. A user or
+// shell glob may pass one of these to List instead of the table's root.
 var tableSubfolder = regexp.MustCompile(`=|^_|^data$`)
 
 // checkFolder returns an error if folder belongs to a table that has a transaction log (see

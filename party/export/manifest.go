@@ -26,7 +26,7 @@ var (
 	jsonObject = regexp.MustCompile(`^\x{feff}?\s*\{\s*(["}]|$)`)
 	urlLine    = regexp.MustCompile(`^\x{feff}?(\w+:)?/[^,;|~\t\x01\n]*(\n|$)`)
 	// series matches the start of a part file's name, before any random suffix added by Spark, Hive
-	// or Athena. Other names match in full.
+	// or Athena. For any other file, it matches the whole name.
 	series    = regexp.MustCompile(`^(part-\d|00\d{4}_\d|\d{8}_\d{6}_\d{5}_|.*\d{4}_part_|.*)`)
 	digit     = regexp.MustCompile(`\d`)
 	partition = regexp.MustCompile(`[^/]*=[^/]*/`)
@@ -35,9 +35,9 @@ var (
 // manifest lists the data files (parts) that an export job has written. It is unrelated to a
 // session's manifest.
 type manifest struct {
-	Entries        []part   // written by Redshift
-	Added, Removed []string // written by Databricks
-	Filenames      []string // written by Hadoop; lists at most 100 files, from the last job only
+	Entries        []part   // files listed by Redshift
+	Added, Removed []string // files that a Databricks job added and removed
+	Filenames      []string // up to 100 files written by the last Hadoop job
 }
 
 type part struct {
@@ -61,8 +61,8 @@ func isManifest(file string) bool {
 	return jsonObject.Match(start) || urlLine.Match(start) || isEmptyManifest
 }
 
-// readManifest parses a manifest and collects all its parts in Entries. Unrelated JSON yields no
-// parts.
+// readManifest parses a manifest and collects the files that it lists in m.Entries. A JSON file
+// that is not a manifest yields no entries.
 func readManifest(file string) (m manifest, err error) {
 	text, err := config.ReadFile(file, 16<<20)
 	if err != nil {
@@ -87,7 +87,7 @@ func readManifest(file string) (m manifest, err error) {
 func (l *listing) checkParts(dir string) error {
 	var parts []part
 	removedBy := make(map[string]string)
-	partial := make(map[string]bool) // folders whose manifests may omit valid parts
+	partial := make(map[string]bool) // folders whose manifests may be incomplete
 	for _, file := range l.manifests {
 		m, err := readManifest(file)
 		if err != nil {
@@ -106,12 +106,12 @@ func (l *listing) checkParts(dir string) error {
 		}
 	}
 	named := make(map[string]part)      // listed parts, keyed by local path
-	exhaustive := make(map[string]bool) // by seriesOf key: whether the manifests list all of the table's parts
+	exhaustive := make(map[string]bool) // tables whose manifests are complete, keyed by seriesOf
 	for _, p := range parts {
 		switch file, size := p.locate(); {
 		case p.URL == "", removedBy[filepath.Join(p.manifest, "..", p.URL)] != "":
-		// A part is also missing if its file already matched another URL in the same manifest. That
-		// can happen because file names repeat across partitions.
+		// File names repeat across partitions, so two URLs in one manifest can resolve to the same
+		// local file. One of the two parts is then missing.
 		case file == "", named[file].manifest == p.manifest && named[file].URL != p.URL:
 			return fmt.Errorf("%s: %w: the part %.300q is missing from this folder: wait for its upload to finish, "+
 				"or copy it again; if it was renamed or unpacked, remove the manifest",

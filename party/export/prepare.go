@@ -15,11 +15,11 @@ import (
 const (
 	command     = "prepare-export"
 	version     = 1
-	statusUsage = 2 // exit status of a riskprop release without prepare-export
+	statusUsage = 2 // child's exit status if it is too old to know the command
 
 	maxMessage  = 8 << 20 // maximum size of a request or reply in bytes
 	maxWarnings = 200
-	maxText     = 4000 // maximum characters in a warning or error
+	maxText     = 4000 // maximum length of a warning or error in characters
 )
 
 // Request asks for an export to be converted into the folder Out/Bank.
@@ -42,7 +42,7 @@ type Reply struct {
 	Read     int      `json:"read"`               // number of rows read
 	Kept     int      `json:"kept"`               // number of rows included in the output
 	Alarms   []string `json:"alarms,omitempty"`   // anomalies, such as large changes from an earlier month
-	Warnings []string `json:"warnings,omitempty"` // problems other than Alarms, including details of Error
+	Warnings []string `json:"warnings,omitempty"` // other problems, and any details that explain Error
 	Error    string   `json:"error,omitempty"`    // why the export was rejected
 }
 
@@ -59,8 +59,8 @@ func send[T any](w io.Writer, body T) error {
 	return json.NewEncoder(w).Encode(envelope[T]{Version: version, Body: body})
 }
 
-// receive returns the body of the next request or reply. Progress messages that precede it are
-// reported to the progress callback, if non-nil. Their percentages must increase.
+// receive returns the body of the next request or reply. It calls progress, if non-nil, for each
+// progress message that arrives first. The percentages must increase.
 func receive[T any](r io.Reader, progress func(percent int)) (body T, err error) {
 	decoder := json.NewDecoder(io.LimitReader(r, maxMessage))
 	for done := 0; ; {
@@ -178,7 +178,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(contex
 func (r Reply) shortened() Reply {
 	all := r.Warnings
 	r.Warnings = nil
-	if omitted := len(all) - maxWarnings; omitted > 0 { // keep the last warnings, which explain r.Error
+	if omitted := len(all) - maxWarnings; omitted > 0 { // drop the earliest, since the last ones explain r.Error
 		r.Warnings = []string{fmt.Sprintf("earlier warnings omitted (run riskprop prepare to see them): %d", omitted)}
 		all = all[omitted:]
 	}

@@ -1,8 +1,8 @@
 // Package alarm represents anomalies in a bank's inputs that block the monthly run until a person
 // accepts them.
 //
-// An alarm is stored in monthly.json as its message, "SUBJECT: DETAILS", a format that every
-// release reads. Accepting an alarm approves only that exact message. Other packages should use the
+// An alarm is stored in monthly.json as its message, "SUBJECT: DETAILS", so that earlier releases
+// can read it. Accepting an alarm approves only that exact message. Other packages should use the
 // fields of [Alarm] rather than parse messages.
 package alarm
 
@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Kind identifies the input that raised an alarm.
+// Kind says whether an alarm concerns the export or the labels.
 type Kind int
 
 // The kinds of alarms.
@@ -27,8 +27,8 @@ type Alarm struct {
 	Message string // full human-readable text
 }
 
-// fallSubject is the message prefix by which a stored [Fall] alarm is recognized. It must not
-// change, since earlier releases also rely on it.
+// fallSubject is the prefix that identifies a stored message as a [Fall] alarm. It must not change,
+// since earlier releases also rely on it.
 const fallSubject = "the reported accounts in the labels fell"
 
 // NewFall returns the alarm about a fall in the number of reported accounts.
@@ -47,7 +47,7 @@ func NewExport(message string) Alarm {
 // MarshalText encodes the alarm as its message.
 func (a Alarm) MarshalText() ([]byte, error) { return []byte(a.Message), nil }
 
-// UnmarshalText decodes an alarm stored by any release.
+// UnmarshalText reconstructs an alarm from its stored message.
 func (a *Alarm) UnmarshalText(text []byte) error {
 	if message := string(text); strings.HasPrefix(message, fallSubject) {
 		*a = Alarm{Kind: Fall, Subject: fallSubject, Message: message}

@@ -27,7 +27,7 @@ const (
 	Mutual   = "mutual"
 )
 
-// High and Low say whether an account's value for a behaviour is above the month's mean or not.
+// A behaviour is High if the account's value is above the month's mean, and Low otherwise.
 const (
 	High = "high"
 	Low  = "low"

@@ -38,8 +38,8 @@ const (
 	contentsFile   = "evidence.json"
 )
 
-// version is the format version of files with [Terms]. Other files use version 1, so that earlier
-// releases can read them.
+// version is the latest format version, used for files that contain [Terms]. Files without terms
+// use version 1, so that earlier releases can read them.
 const version = 2
 
 // maxSessions limits the sessions in a file. A genuine export has at most three, but a small file
@@ -51,7 +51,7 @@ type Contents struct {
 	Version  int    `json:"version"`  // format version of evidence.json
 	Protocol int    `json:"protocol"` // highest protocol version among the sessions
 	Software string `json:"software"` // version of the program that wrote the file
-	Reader   string `json:"reader"`   // party that exported the file and may read its records
+	Reader   string `json:"reader"`   // party that exported the records from the log
 	Sessions []Name `json:"sessions"` // sessions in the file; a key generation precedes the propagation that uses it
 
 	// Terms holds the month's agreed terms if members were absent, or if the members signed limits
@@ -77,8 +77,8 @@ type File struct {
 // [archive.ErrDamaged] instead.
 var ErrOther = errors.New("cannot audit the file")
 
-// Open opens an evidence file and checks all of it for damage. The callback each, if non-nil, is
-// called for every record; see [archive.Open].
+// Open opens an evidence file and checks all of it for damage. It passes every record to the
+// optional callback; see [archive.Open].
 func Open(path string, each func(bus.Record) error) (*File, error) {
 	f, err := Salvage(path, each)
 	if f != nil && err != nil {
