@@ -14,8 +14,8 @@ import (
 
 // Month is a bank's work for one month, from the export to the report: see docs/monthly.md.
 type Month struct {
-	// Party runs the month's session. Its Data is not used. With DryRun, every step before the
-	// session is tried on a temporary copy.
+	// Party runs the month's session. Party.Data is ignored. If DryRun is set, Run prepares the
+	// data in a temporary folder and stops before the session.
 	Party
 
 	// Program is the riskprop binary, which is run as a subprocess to parse the export. The default
@@ -33,8 +33,8 @@ type Month struct {
 	// Detailed lets warnings and errors name accounts. Leave it unset if they go to a log.
 	Detailed bool
 
-	// Watch, if set, is called with the month's status across all banks whenever Run has read the
-	// log.
+	// Watch, if set, is called with the month's status across all banks each time Run polls the
+	// month's events.
 	Watch func(month.View)
 
 	// WatchLabels, if set, is called with a summary of the labels when they are first read and
@@ -42,7 +42,7 @@ type Month struct {
 	WatchLabels func(LabelState)
 
 	configFile string
-	loaded     *settings // settings as loaded, to detect later changes on disk or by the caller
+	loaded     *settings // settings read by LoadMonth, kept to detect changes on disk or in memory
 }
 
 // MonthOutcome is the status of a month. "riskprop monthly" prints it as JSON.
@@ -65,13 +65,13 @@ type MonthOutcome struct {
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"` // error message, if any
 
-	Unfinished string `json:"unfinished,omitempty"` // describes an incomplete upload when State is "export"
+	Unfinished string `json:"unfinished,omitempty"` // why the upload is incomplete, if State is "export"
 
 	Absent []string `json:"absent,omitempty"` // members excluded from Session
 
 	Alarms []string `json:"alarms,omitempty"` // large changes in the export or labels
-	// Trained counts the bank's reports of suspicious accounts that were used for training, by
-	// month.
+	// Trained maps each month to the number of the bank's suspicious-account reports used for
+	// training.
 	Trained map[string]int `json:"trained,omitempty"`
 	Report  string         `json:"report,omitempty"` // path of the HTML report
 	// Run is the session's outcome. It is nil if this invocation did not try to load data for a
@@ -84,13 +84,13 @@ type MonthOutcome struct {
 	// while Report is empty.
 	LocalReport string `json:"local_report,omitempty"`
 
-	Labels *LabelState `json:"labels,omitempty"` // set if this invocation read the labels
+	Labels *LabelState `json:"labels,omitempty"` // summary of the labels; nil if they were not read
 }
 
 // LabelState summarizes the result of parsing a bank's labels. It contains no account ids.
 type LabelState struct {
 	Reported int `json:"reported"` // number of reported accounts
-	Lost     int `json:"lost"`     // size of a sharp drop in Reported that has not yet been accepted
+	Lost     int `json:"lost"`     // size of a sharp drop in Reported; 0 once a person accepts the drop
 	Unknown  int `json:"unknown"`  // number of lines with an unrecognized label
 
 	// Unreadable is the number of invalid lines, or 1 if the file cannot be read at all. Problems
@@ -136,8 +136,8 @@ func (m *Month) Name() string {
 // Run performs the month's remaining steps, and may be called again at any time. Like [Party.Run],
 // it waits for servers and banks. It begins an attempt only when all banks (or, after start_by,
 // enough of them) are ready on the same terms. Until it sends scores, it picks up changes to the
-// export, labels, configuration and invitation. An unaccepted alarm is an error. A missing export
-// is not, unless the deadline has passed. The outcome is never nil.
+// export, labels, configuration and invitation. It returns an error if an alarm has not been
+// accepted. A missing export is an error only after the deadline. The outcome is never nil.
 //
 // The callbacks in m.Trace may be called again for each new attempt.
 func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {

@@ -142,8 +142,8 @@ func (w *monthWork) whySpent(s step.Snapshot, session string) error {
 		w.month, human.List(s.Fold.View(s.Now).Names(month.Sent, month.Done, month.Spent)))
 }
 
-// endDryRun reports the other banks' status. It fails if their terms suggest that this bank's
-// invitation may be outdated.
+// endDryRun reports the other banks' status. It fails if a bank has different terms, unless that
+// bank claims an earlier edition of the invitation.
 func (w *monthWork) endDryRun(view month.View) (string, error) {
 	differ := view.Names(month.Ahead, month.Differs)
 	w.attempt.reportReadiness(differ == nil)

@@ -88,12 +88,12 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	}
 	s.Inputs, err = w.inputs.Read(w.record)
 	s.Uploading = w.inputs.Upload() != nil
-	// Do not reveal reported accounts if the configuration cannot be reloaded: the user may have
-	// mistyped "reports: hidden".
+	// Hide reported accounts if the configuration cannot be reloaded. The user may have made a typo
+	// while trying to set "reports: hidden".
 	s.Inputs.Visible = s.Inputs.Visible && reloadErr == nil
 	w.inputErr = cmp.Or(reloadErr, err)
-	// Ignore dataErr during an upload, which may have caused it by changing the export while it was
-	// being prepared.
+	// Ignore dataErr during an upload. Preparation may have failed because the export was still
+	// changing.
 	s.Broken = w.inputErr != nil || (w.dataErr != nil && !s.Uploading)
 	var inherited int
 	s.Sent, inherited, err = sent.Sessions(w.Config, w.Name())

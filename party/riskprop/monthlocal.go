@@ -10,8 +10,8 @@ import (
 	"riskprop/party/node"
 )
 
-// updateLocalReport updates the report based on the bank's own data if next may block for a long
-// time. It removes that report once the month has a joint result.
+// updateLocalReport updates the local report before a step that may block for a long time. It
+// removes the report once the month has a joint result.
 func (w *monthWork) updateLocalReport(next step.Step) {
 	switch {
 	case w.DryRun:

@@ -95,8 +95,8 @@ func (w *monthWork) view() month.View { return w.reader.View(time.Now().Unix()) 
 
 func (w *monthWork) announce(ctx context.Context, event schema.MonthEvent) error {
 	w.call.Announced = event
-	// Heartbeats end once scores are sent. readLog normally updates their schedule, but may not be
-	// called again during the session.
+	// Stop the heartbeats once scores are sent. This cannot be left to readLog, which might not run
+	// again during the session.
 	if event.State == schema.MonthSent {
 		w.pacemaker.set(month.Pulse{}, "")
 	}
@@ -154,7 +154,7 @@ func (w *monthWork) wait(ctx context.Context) error {
 	if poll.Err() == nil || ctx.Err() != nil {
 		return err
 	}
-	// After a full poll interval, also list banks that are ready but have not confirmed the start.
+	// The poll timed out, so show the notice even if all banks are ready.
 	w.waiting.show(w.view())
 	return nil
 }
@@ -174,7 +174,8 @@ func (w *monthWork) pauseIfCancelled(ctx context.Context) error {
 }
 
 // publishStatus performs pending steps that only announce or save the bank's state, and returns the
-// step that follows. Because it does not read the log, it publishes at most one event.
+// step that follows. It publishes at most one event, because it does not reread the log to see the
+// effect.
 func (w *monthWork) publishStatus(ctx context.Context) (step.Step, error) {
 	for announced := false; ; {
 		s, err := w.snapshot()

@@ -16,8 +16,8 @@ import (
 // maxOpenAge is how many months back openBefore looks for unfinished months.
 const maxOpenAge = 120
 
-// recoveryTime is how long after its deadline a started session is still resumed. The other banks
-// may have finished it, leaving this bank's results on the log.
+// recoveryTime is how long after the deadline the bank keeps trying to resume a session. The other
+// banks may have finished it, leaving this bank's results on the log.
 const recoveryTime = 31 * 24 * time.Hour
 
 // OpenBefore returns the earlier months that the bank has yet to finish, oldest first. Months
@@ -25,15 +25,15 @@ const recoveryTime = 31 * 24 * time.Hour
 // exports are only training history.
 func (m *Month) OpenBefore() (open []string) { return m.openBefore(store.Month(m.Name()), false) }
 
-// openBefore returns the unfinished months before the given month; see OpenBefore. If
-// includeAwaited is set, it also returns months whose export has not arrived yet, and omits months
-// completed with "riskprop party".
+// openBefore is like OpenBefore, but looks back from the given month. If includeAwaited is set, it
+// also returns months whose export has not arrived yet, and omits months completed with "riskprop
+// party".
 func (m *Month) openBefore(month store.Month, includeAwaited bool) (open []string) {
 	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false
-	// bounded means that deadlines can be used to find months that await an export. This requires
-	// the bank's membership to have a first month. Otherwise the invitation assigns deadlines even
-	// to months before the consortium existed.
+	// Deadlines can identify months that await an export only if the bank's membership is bounded,
+	// that is, has a first month. Without that bound, the invitation assigns deadlines even to
+	// months before the consortium existed.
 	bounded := includeAwaited && !m.isMemberIn(month.Add(-maxOpenAge))
 	for age, name := range slices.Backward(month.Earlier(maxOpenAge)) {
 		if forgotten.Has(string(name)) {
@@ -47,7 +47,7 @@ func (m *Month) openBefore(month store.Month, includeAwaited bool) (open []strin
 			continue
 		}
 		all, err := m.Config.Invitation.Terms(string(name))
-		if err != nil { // the template is invalid for this month, which "riskprop join" has reported
+		if err != nil { // "riskprop join" has already reported that this month's template is invalid
 			continue
 		}
 		terms := client.MonthTerms(all)
@@ -66,9 +66,9 @@ func (m *Month) openBefore(month store.Month, includeAwaited bool) (open []strin
 		case state == schema.MonthAbsent && terms.Owns(record.Announced.Session):
 		case !terms.Retries && record.Failed == terms.Session:
 		case !begun && record.Finished() && !slices.Contains(m.Config.Invitation.Repeated(), terms.Month):
-			// The month already finished, under a template with a different session name.
+			// The month finished before the session name in the template was changed.
 		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sessions, terms.Owns):
-			// The bank has removed the data of a month that has run.
+			// The bank sent scores for this month and later removed its data.
 		case terms.Deadline == 0 && started, time.Now().Before(end):
 			if !includeAwaited || begun || !m.hasResults(terms) {
 				open = append(open, terms.Month)

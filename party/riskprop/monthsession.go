@@ -43,7 +43,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	if err := r.load(ctx); err != nil {
 		return err
 	}
-	// A model's scores are below 1, so among them a score of 1 marks a reported account.
+	// The model scores accounts below 1, so a score of 1 marks a reported account.
 	reported := func(a ledger.Account) bool { return a.Sent() == 1 }
 	w.showsReports = inputs.HasModelScores(dir) && slices.ContainsFunc(r.ledger.Accounts, reported)
 	if w.loads > 1 {
@@ -209,7 +209,7 @@ func (w *monthWork) followMonth(ctx context.Context) {
 	if view.Phase != month.PhaseWaiting && !mayExclude {
 		return
 	}
-	err := w.readLog(ctx) // the session itself reports log errors
+	err := w.readLog(ctx) // if the log is unreadable, the session reports the error
 	if err == nil && w.view().Phase == month.PhaseWaiting {
 		w.waiting.show(w.view())
 	}

@@ -33,9 +33,8 @@ func (p *pacemaker) set(pulse month.Pulse, session string) {
 	p.setAt = time.Now()
 }
 
-// due reports whether it is time for a heartbeat, and for which session. If the clock jumps forward
-// before heartbeats have begun, due returns false until readLog has rechecked the clock and called
-// p.set.
+// due reports whether it is time for a heartbeat, and for which session. If the clock jumps
+// forward, the first heartbeat is delayed until readLog has rechecked the clock and called p.set.
 func (p *pacemaker) due(now int64) (session string, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,9 +71,9 @@ func (w *monthWork) startPacemaker(ctx context.Context) {
 	})
 }
 
-// shouldDelayExclusion reports whether the step next would exclude a bank that may only appear to
-// be silent. That is the case if the bank's heads have only just arrived, or may be missing from
-// the log's common stream. A malicious member can cause heads to be missing there.
+// shouldDelayExclusion reports whether the given step would exclude a bank that might not really be
+// silent. The bank's heads may have just arrived, or may be missing from the log's common stream. A
+// malicious member can keep heads out of that stream.
 func (w *monthWork) shouldDelayExclusion(ctx context.Context, next step.Step) (bool, error) {
 	silent := next.Event.Absent
 	if next.Kind == step.Withdraw {

@@ -53,8 +53,8 @@ func (n *waitNotices) show(view month.View) {
 	}
 }
 
-// awaitedBy returns the banks other than self that the month is waiting for. actions describes what
-// remains to be done by any bank, including self.
+// awaitedBy returns the names of the banks that the month is waiting for, excluding self. It also
+// returns the outstanding actions, including those of self.
 func awaitedBy(self string, view month.View) (names, actions []string) {
 	for _, bank := range view.Banks {
 		if bank.Awaited && bank.Name != self {
@@ -70,7 +70,7 @@ func awaitedBy(self string, view month.View) (names, actions []string) {
 	return names, actions
 }
 
-// whyWaiting returns the reason that a bank's local report gives while the month waits.
+// whyWaiting explains why the month is waiting, for display in the local report.
 func whyWaiting(self string, view month.View) string {
 	if view.StandingOf(self) == month.Absent {
 		return fmt.Sprintf("%s goes on without %s, which was not ready in time", view.Session, self)

@@ -53,13 +53,13 @@ type monthWork struct {
 	sessionErr error   // error that ended the last session
 	result     Outcome // outcome of the last session
 
-	member       *member // nil until the identity is needed
-	attempt      *run    // most recently loaded or run attempt; nil while member is nil
+	member       *member // the bank's identity and connection; nil until needed
+	attempt      *run    // state of the latest attempt; nil while member is nil
 	reader       *client.MonthReader
 	clock        clockCheck
 	pacemaker    pacemaker
 	loads        int  // number of times the data have been loaded
-	showsReports bool // the last loaded data have model scores, with reported accounts revealed by a score of 1
+	showsReports bool // whether the last loaded model scores reveal reported accounts with a score of 1
 
 	cleanups []func()
 }

@@ -34,7 +34,7 @@ type Party struct {
 	// Config.Scores may then be empty, in which case no result files are written.
 	Data Data
 
-	// DryRun checks everything that the session needs, and compares the session file with those of
+	// DryRun makes Run perform its preliminary checks and compare the session file with those of
 	// the other members, without beginning the session.
 	DryRun bool
 
@@ -45,7 +45,7 @@ type Party struct {
 // Trace has optional callbacks for monitoring a party. Calls to Observe do not overlap, but may
 // come from different goroutines. The other callbacks run on the goroutine that called Run.
 type Trace struct {
-	Loaded    func(*ledger.Ledger)    // called after the data are validated, with nil in a key generation
+	Loaded    func(*ledger.Ledger)    // called with the validated ledger, or with nil in a key generation
 	Connected func(*jet.Log)          // called once connected; do not use the log after Run returns
 	Observe   func(node.Event)        // called for each session event
 	Jobs      func(count func() Jobs) // called when workers are set up; count is safe for concurrent use
@@ -103,7 +103,7 @@ type Outcome struct {
 	Protocol   string        `json:"protocol"`
 	Verdict    party.Verdict `json:"verdict"`
 	Culprit    string        `json:"culprit,omitempty"` // the member that is blamed
-	Reason     string        `json:"reason,omitempty"`  // error message, if there is no result
+	Reason     string        `json:"reason,omitempty"`  // error message, if any
 	Key        string        `json:"key,omitempty"`     // key id in hexadecimal
 	Seconds    float64       `json:"seconds"`
 	Transcript string        `json:"transcript,omitempty"` // hash of the session's heads, if it has a result
@@ -115,15 +115,15 @@ type Outcome struct {
 	Keygen   *keygen.Stats `json:"keygen,omitempty"`
 	Scores   string        `json:"scores,omitempty"` // path of the scores file
 	Accounts int           `json:"accounts,omitempty"`
-	// Single is the number of accounts whose score could reveal the score of their only payer at
-	// another member bank.
+	// Single counts the accounts whose score could reveal a foreign score, because they have
+	// foreign payers but fewer than two with matched payments.
 	Single   *int        `json:"single_source,omitempty"`
 	Excluded []string    `json:"excluded,omitempty"` // members excluded from decrypting the scores
 	Left     []Departure `json:"left,omitempty"`     // why members left a session that continued without them
 
-	Alerts   *propagate.AlertCount `json:"alerts,omitempty"` // set if the session uses alert_share
+	Alerts   *propagate.AlertCount `json:"alerts,omitempty"` // alert statistics; nil without alert_share
 	Matching []analysis.Match      `json:"matching,omitempty"`
-	Jobs     *Jobs                 `json:"jobs,omitempty"` // set if the party uses workers
+	Jobs     *Jobs                 `json:"jobs,omitempty"` // job statistics; nil without workers
 
 	// Result holds the ranked scores of a propagation. It is nil if the data changed or became
 	// unreadable during the session. Run then returns an error, and writes only

@@ -18,7 +18,7 @@ type phaseLog struct {
 	details map[string]string // overrides the default description of a phase
 
 	mu      sync.Mutex
-	arrived map[int]int // number of parties that have begun each round; deleted once all have
+	arrived map[int]int // number of parties that have begun each round, until all have begun it
 	phase   string
 	began   time.Time
 	rounds  int
@@ -28,7 +28,7 @@ func newPhaseLog(hooks Hooks, parties int) *phaseLog {
 	return &phaseLog{hooks: hooks, parties: parties, arrived: make(map[int]int)}
 }
 
-// observe handles an event from any party, and logs a phase once all have left it.
+// observe handles an event from any party. It logs a phase once every party has finished it.
 func (l *phaseLog) observe(e node.Event) {
 	if e.Kind != node.Began {
 		return

@@ -22,7 +22,7 @@ type readiness struct {
 	at       time.Time
 	software string
 	outline  string
-	began    bool // the member has already written to the session itself
+	began    bool // whether the member has already begun the session
 }
 
 // differences returns the names of the fields in which manifest differs from a peer's manifest. The
@@ -84,7 +84,8 @@ func (r *run) announce(ctx context.Context, log bus.Log) ([]schema.Field, error)
 	}
 	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: client.Outline(manifest)}
 	slot, note, err := client.TypedNote(r.Identity, r.roster(), client.NoteSession(), ready)
-	if !schema.VersionFeatures(r.session.Version).TypedHeads { // the other members may run an earlier release
+	// Older session versions use a text note, since other members may run an earlier release.
+	if !schema.VersionFeatures(r.session.Version).TypedHeads {
 		slot, note, err = client.Note(r.Identity, r.roster(), slot.Session, ready.Text())
 	}
 	if err != nil {

@@ -10,8 +10,8 @@
 //   - [Local] runs a whole consortium on an embedded server.
 //   - [Work] runs a worker, to which a party on another machine can offload computation.
 //
-// A bank's [Data] come from a folder or from memory. The package does not print or change
-// process-wide settings; progress and warnings go to [Hooks].
+// A bank's [Data] come from a folder or from memory. The package prints nothing and leaves
+// process-wide settings unchanged. Progress and warnings go to [Hooks].
 //
 // Importing this package registers /debug/pprof/ and /debug/vars on http.DefaultServeMux, because
 // the embedded NATS server imports net/http/pprof and expvar. These publish the command line and
@@ -44,7 +44,7 @@ type Event = client.Event
 // The kinds of events.
 const (
 	Activity = client.Activity // work in progress; superseded by the next event
-	Info     = client.Info     // a step or a result
+	Info     = client.Info     // a routine message about progress or results
 	Remark   = client.Remark   // a side note
 	Warning  = client.Warning  // needs attention, though the operation continues
 	Outage   = client.Outage   // the log has become unreachable or has recovered

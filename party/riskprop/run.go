@@ -45,8 +45,8 @@ type run struct {
 	outcomes        *outcomes.Snapshot // snapshot of the labels used in the report
 
 	// guard, if non-nil, is called before this process's first write in each round, until a score
-	// has been sent. Its argument reports whether the round sends scores. It is not called for
-	// abort records. If it returns an error, the run ends without further writes.
+	// has been sent. Its argument reports whether the round sends scores. Abort records bypass it.
+	// If guard returns an error, the run ends without further writes.
 	guard func(scores bool) error
 	// beforeScores, if non-nil, is called after the run is recorded on disk and before its first
 	// score is sent.
@@ -56,8 +56,8 @@ type run struct {
 // source specifies where a run reads the bank's data and labels.
 type source struct {
 	data   Data             // if nil, the configured data folder is used
-	cache  cache.Reader     // set in monthly runs; used when data is a Dir
-	labels *outcomes.Reader // set in monthly runs; if nil, labels come from the data folder
+	cache  cache.Reader     // cache used when data is a Dir; set in monthly runs
+	labels *outcomes.Reader // labels of a monthly run; if nil, they come from the data folder
 }
 
 // loaded holds the state that [run.load] prepares for a propagation.
@@ -245,8 +245,8 @@ func (r *run) runSession(ctx context.Context, log bus.Log) error {
 	return r.propagate(ctx, log)
 }
 
-// runWithGuard runs the session on the member's log, with guard installed as r.guard. It calls
-// guard once more just before the first score is sent, after the run has been recorded on disk.
+// runWithGuard sets r.guard and runs the session on the member's log. Besides the per-round calls,
+// guard is called between recording the run on disk and sending the first score.
 func (r *run) runWithGuard(ctx context.Context, guard func(scores bool) error) error {
 	r.start = time.Now()
 	r.guard = guard

@@ -1,7 +1,7 @@
 // Package datadir manages an invocation's access to a bank's prepared data folders. Package store
-// defines their layout; this package enforces the rules for using them: a folder changes only under
-// its month's lock, a month deleted by riskprop forget stays deleted, and a dry run uses temporary
-// folders.
+// defines their layout; this package provides the rules for using them. Changes to a month's data,
+// other than its cache, require the month's lock. A month deleted by riskprop forget stays deleted.
+// A dry run uses temporary folders.
 package datadir
 
 import (
@@ -74,8 +74,8 @@ func (f *Folders) LabelsPath(dir string) string {
 	return filepath.ToSlash(labels)
 }
 
-// PointToLabels stores the configured labels path, train_on setting and number of alerts in record,
-// and saves it in dir if it changed. The stored path overrides the labels symlink that release
+// PointToLabels stores the configured labels path, train_on setting and number of alerts in record.
+// If record changed, it is saved in dir. The stored path overrides the labels symlink that release
 // 0.3.0 placed in dir, even if restoring a backup has turned that link into a regular file.
 func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 	if record.LabelsFile == f.LabelsPath(dir) && slices.Equal(record.TrainOn, f.Config.Monthly.TrainOn) &&
@@ -94,7 +94,7 @@ func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 }
 
 // WithLock calls work while holding the lock on month's folder. It fails if riskprop forget has
-// deleted the month. A dry run changes no folder, so it calls work directly.
+// deleted the month. A dry run does not change that folder, so it calls work directly.
 func (f *Folders) WithLock(month store.Month, work func() error) error {
 	if f.DryRun {
 		return work()

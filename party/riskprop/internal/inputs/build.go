@@ -47,8 +47,8 @@ func (b *Builder) Close() {
 }
 
 // Build builds the month's data as specified by next, which must be a Prepare or Reuse step. The
-// late flag means that the deadline has passed. It affects the month to which undated reports in
-// the labels are assigned.
+// late flag reports whether the deadline has passed, which affects how undated labels are assigned
+// to months.
 func (b *Builder) Build(ctx context.Context, next step.Step, training Training, late bool) error {
 	clear(b.unprepared)
 	s := &scorer{Options: b.Options, training: training, late: late, earlierFolder: b.earlierFolder}
@@ -86,7 +86,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		alarms, err = b.prepare(ctx, month, stage)
 		if b.Exports.changed(month, listed, next.Inputs.Export) {
 			remove()
-			return context.Cause(ctx) // nil unless cancelled; the next step prepares the changed export
+			return context.Cause(ctx) // not a failure unless ctx is cancelled; the next step prepares the new export
 		}
 	}
 	if err != nil {
@@ -155,7 +155,8 @@ func copyOf(path, name string) disk.File {
 }
 
 // prepare runs a child process that converts month's export and compares it with the latest usable
-// earlier month. The child receives neither the bank's configuration nor its identity.
+// earlier month. The request to the child includes neither the bank's configuration nor its
+// identity.
 func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (alarms alarm.List, err error) {
 	previous, err := b.baseline(ctx, month)
 	if err != nil {
@@ -191,8 +192,8 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (a
 	return alarms, nil
 }
 
-// TryExport converts the month's export as a test. It returns any alarms and discards the converted
-// data.
+// TryExport checks that the month's export can be converted. It returns any alarms and discards the
+// converted data.
 func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) {
 	stage, remove, err := disk.Stage(filepath.Dir(b.Config.Store().DataDir(b.Month)))
 	if err != nil {
@@ -203,9 +204,8 @@ func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) 
 }
 
 // carryOverAcceptance copies the user's acceptance of alarms from old to record, unless record has
-// a new alarm. For a month before b.Month, an alarm that differs only in its figures is not new.
-// The caller must ensure that the rebuilt data in dir come from the same export files as the old
-// data, or contain the same payments.
+// a new alarm. For months before b.Month, alarms are compared without their figures. The rebuilt
+// data in dir must come from the same export files as the old data, or contain the same payments.
 func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != b.Month
 	isNew := func(a alarm.Alarm) bool {
