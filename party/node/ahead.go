@@ -36,9 +36,9 @@ type aheadReader struct {
 	read    []map[schema.Slot][]byte // downloaded records, one map per message
 }
 
-// readAhead starts downloading the current round's long messages, up to their planned minimum size.
-// If they exceed the memory budget, it reads the same fraction of each. It downloads nothing unless
-// the log is a [bus.Remote].
+// readAhead starts downloading the current round's long messages, each up to the minimum size given
+// in the round's plan. If they exceed the memory budget, it reads the same fraction of each. It
+// does nothing unless the log is a [bus.Remote].
 func (n *node) readAhead() *aheadReader {
 	ctx, cancel := context.WithCancel(n.ctx)
 	a := &aheadReader{node: n, cancel: cancel, ended: make(chan struct{})}

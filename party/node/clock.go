@@ -28,20 +28,19 @@ func Due(since, reported, now time.Time) bool {
 // clockInterval is how long to wait before querying the log's clock again.
 const clockInterval = 30 * time.Second
 
-// backlogTicks is the number of consecutive ticks for which prefetch must have nothing more to
-// download before the download is considered finished. A shorter pause may be due to a lagging
-// replica.
+// backlogTicks is the number of consecutive ticks without a prefetch backlog after which a download
+// is considered finished. A shorter pause may be due to a lagging replica.
 const backlogTicks = 5
 
 // clock holds a node's state for timeouts and the deadline.
 type clock struct {
 	caughtUp bool // whether the log has been read to its end
 	aborted  int  // 1 + the round in which this run wrote a deadline abort; 0 if none
-	voted    int  // round number in the slot of this run's last vote
+	voted    int  // Slot.Round of this run's last vote; prevents duplicate votes
 	// observingSince is when giveUp first found that this party had left the session and that the
 	// others were continuing without it. It is zero until then.
 	observingSince time.Time
-	lastQuery      time.Time // local time when the log's clock was last found to be before the deadline
+	lastQuery      time.Time // local time at which the log last reported a time before the deadline
 
 	abortSince time.Time // when awaitAbort began waiting at the end of the log
 	waiting
@@ -56,7 +55,7 @@ type waiting struct {
 	downloadTicks int       // ticks left until this party's download is considered finished
 
 	signed  party.Set             // members whose head has been applied
-	written map[party.Message]int // number of parts seen so far of each late member's message
+	written map[party.Message]int // number of parts seen so far, for each message from a late member
 }
 
 // runTicks calls tick for each value from n.Ticks until the run ends or the channel is closed. If

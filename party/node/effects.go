@@ -39,7 +39,7 @@ func (n *node) perform() (err error) {
 			return n.handleError(err)
 		case effect.Op == party.Append && n.ReadOnly: // a read-only replay writes nothing
 		case isPartWrite:
-			if ahead == nil && n.Machine.MustSend() { // by the first write, any earlier parts have been restored
+			if ahead == nil && n.Machine.MustSend() { // start now that any existing parts have been restored
 				ahead = n.readAhead()
 			}
 			err = w.begin(effect)
@@ -49,9 +49,9 @@ func (n *node) perform() (err error) {
 			fetches = append(fetches, effect.Slot)
 			withheld[effect.Slot] = effect.Withheld
 		case effect.Op == party.Lookup && (n.sentRound < 0 || effect.FirstWins):
-			// Look for parts written before a restart. They are only expected in the first round in
-			// which this run sends. FirstWins parts hold random data that cannot be recomputed, so
-			// they are looked up in every round.
+			// Look for parts written before a restart. None are expected once this run has finished
+			// sending in a round. FirstWins parts are still looked up then, because they hold
+			// random data that cannot be recomputed.
 			err = n.lookup(effect.Slot)
 		case effect.Op == party.Finish:
 			err = errFinished
@@ -103,7 +103,7 @@ func (n *node) resolveConflict(effect party.Effect, err error) error {
 	case errors.Is(verdict, schema.ErrUntrusted):
 		return fmt.Errorf("writing %s: somebody else has written there (%w), so the session cannot continue: "+
 			"check the log's write permissions: %w", slot.Subject(), verdict, err)
-	case errors.Is(verdict, party.ErrInput) && slot.Part != schema.HeadPart: // unsigned, so the author is unknown
+	case errors.Is(verdict, party.ErrInput) && slot.Part != schema.HeadPart: // unsigned parts have no known author
 		return fmt.Errorf("writing %s: %w, or somebody else has written there "+
 			"(if nothing has changed, check the log's write permissions): %w", slot.Subject(), verdict, err)
 	}
@@ -123,14 +123,14 @@ func (n *node) restoreOwn(slot schema.Slot) error {
 	return nil
 }
 
-// get reads the record in slot, retrying for up to PartTimeout while it is missing. In a round
-// decided by votes, it retries at least until the deadline, provided that n.Ticks is set.
+// get reads the record in slot. If the record is missing, get retries for up to PartTimeout. If the
+// round is decided by votes and n.Ticks is set, it retries at least until the deadline.
 func (n *node) get(slot schema.Slot) ([]byte, error) {
 	timeout := cmp.Or(n.PartTimeout, 30*time.Second)
 	var ticks <-chan time.Time
 	end, untilDeadline := time.Now().Add(timeout), n.majority && n.Ticks != nil
 	if untilDeadline {
-		ticks = n.Ticks // runTicks cannot handle ticks while the caller holds n.mu
+		ticks = n.Ticks // read ticks here, because runTicks is blocked while the caller holds n.mu
 	}
 	pause := time.Tick(min(timeout, 200*time.Millisecond))
 	for {

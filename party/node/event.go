@@ -32,7 +32,7 @@ const (
 type Event struct {
 	Kind     Kind
 	Round    int        // all kinds: round number
-	Name     string     // all kinds: round name; may be empty except for the current round
+	Name     string     // all kinds: round name; may be empty if Round is not the current round
 	Plan     party.Plan // Began: the round's plan
 	Party    string     // Received, Late, Voted: the sender
 	Abort    bool       // Received, Late: the head is an abort

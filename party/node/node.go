@@ -72,9 +72,9 @@ type Config struct {
 	Logger  zerolog.Logger // receives one line per round, with its phase, records, bytes and duration
 	Observe func(Event)    // if non-nil, called serially for each event; may use the machine
 
-	// Applied, if non-nil, is called after a head or part has been read, with any error from
-	// applying it. Failed prefetches are not reported. Calls are never concurrent. The event is
-	// zero if the record is missing or schema.Open rejects it.
+	// Applied, if non-nil, is called after a head or part has been read. It receives the record,
+	// the decoded event and any error from applying it. The event is zero if the record is missing
+	// or schema.Open rejects it. Failed prefetches are not reported. Calls are never concurrent.
 	Applied func(bus.Record, schema.Event, error)
 
 	// ReadOnly makes Run replay the session without writing records or skipping rounds. Run returns
@@ -102,12 +102,13 @@ type Config struct {
 	Now func(context.Context) (time.Time, error)
 	// Grace is how long to wait for unresponsive members if the session can continue without them.
 	Grace time.Duration
-	// Connected reports whether the log is reachable. While it is not, the node ignores ticks,
-	// since its view of the log may be stale. If nil, the log is assumed to be reachable.
+	// Connected reports whether the log is reachable. While it is not, the node's view may be
+	// stale, so the wait for heads does not time out. If Connected is nil, the log is assumed to be
+	// reachable.
 	Connected func() bool
-	// Current reports whether the log reader is idle at the end of the log. If it is not, a head
-	// may be in transit, so the node ignores ticks. If nil, the reader is assumed to be idle
-	// whenever it has caught up.
+	// Current reports whether the log reader is idle at the end of the log. While it is not, a head
+	// may be in transit, so the wait for heads does not time out. If Current is nil, reaching the
+	// end of the log is enough.
 	Current func() bool
 }
 
@@ -180,17 +181,17 @@ type node struct {
 	withheldMissing bool          // whether the last fetch found a withheld part missing
 	pendingAbort    error         // abort seen by lookForAborts before the log reader reached it
 	backoff         time.Duration // current polling delay in awaitWithheld
-	reportRequested time.Time     // time of the tick for reportWithheld to act on; zero if none
+	reportRequested time.Time     // when a report of missing withheld parts was requested; zero if none is pending
 	round           roundStats
 	pages           map[string]partTotals // totals of each member's pages, until its head arrives
 	clock           clock
-	warned          map[string]int // by member: 1 + the last round with an ignored-record warning
+	warned          map[string]int // for each member, 1 + the round of the last warning about an ignored record
 
 	cache        map[schema.Slot]cachedPart // this round's parts from lookup, readAhead and othersProgressed
 	failures     map[schema.Slot]failedPart
 	warnedAbsent int // 1 + the last round with a missing-part warning
-	// backlog is set if prefetch hit its time limit while it was making progress or had parts left
-	// to try. Parts that keep failing therefore cannot keep it set forever.
+	// backlog is set if prefetch ran out of time and had either made progress or left parts
+	// untried. Failed retries are not progress, so they cannot keep it set forever.
 	backlog bool
 }
 
@@ -356,8 +357,8 @@ func (n *node) send() error {
 }
 
 // handleError ends the run because of err, unless err is nil. If the session has ended but this
-// party can finish locally, it returns errFinished. Otherwise it returns err, after publishing an
-// abort if the error concerns the other members.
+// party can finish locally, it returns errFinished. Otherwise it publishes the abort from
+// [party.Machine.AbortFor], if any, and returns err.
 func (n *node) handleError(err error) error {
 	if err == nil {
 		return nil
@@ -371,8 +372,8 @@ func (n *node) handleError(err error) error {
 	if !due || n.ReadOnly {
 		return err
 	}
-	// If the log has lost a part, the watermark check may reject the abort as a rollback
-	// (ErrSplit). Both errors then have the same cause, so report only the missing part.
+	// If the log has lost a part, writing the abort may fail with ErrSplit because the log appears
+	// to have been rolled back. Both errors have the same cause, so report only the missing part.
 	failure := n.append(effect)
 	if failure != nil && !(errors.Is(err, party.ErrMissing) && errors.Is(failure, party.ErrSplit)) {
 		return errors.Join(err, fmt.Errorf("cannot notify the other members: %w", failure))

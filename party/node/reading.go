@@ -25,7 +25,8 @@ type cachedPart struct {
 // requires that the party had already passed the round before a restart.
 func (n *node) skip() bool {
 	return !n.ReadOnly && n.sentRound < 0 && n.Machine.Skip(func(slot schema.Slot) []byte {
-		head, _ := n.Log.Get(n.ctx, slot.Subject()) // on error the round is not skipped; fetch reports log failures
+		// An error just prevents skipping. If the log is failing, fetch will report it.
+		head, _ := n.Log.Get(n.ctx, slot.Subject())
 		return head
 	})
 }
@@ -61,9 +62,8 @@ func (n *node) lookup(first schema.Slot) error {
 	})
 }
 
-// getEach is like getCached, but has the machine verify and decrypt the parts in batches before
-// they are passed to the callback. Batches start small and grow, so that a short download is not
-// delayed by waiting for a full batch.
+// getEach is like getCached, but first has the machine verify and decrypt the parts in batches.
+// Batches start small and grow, so that a short download does not wait for a full batch.
 func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var batch []schema.Event
 	flush := func() error {
@@ -160,7 +160,7 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 	})
 }
 
-// Replicas may lag, so a missing part causes a warning only after both replicaLag has elapsed and
+// Replicas may lag, so the node does not warn about a missing part until replicaLag has elapsed and
 // lagAttempts reads have failed.
 const (
 	replicaLag  = 5 * time.Second
@@ -202,9 +202,9 @@ func (n *node) applyPart(slot schema.Slot, data []byte) (schema.Event, error) {
 // the call.
 const prefetchTimeLimit = 3 * time.Second
 
-// prefetch fetches and applies parts before the round is complete. Missing and invalid parts are
-// retried only in rounds decided by votes, where this party's vote depends on them. Retries come
-// last so that they cannot starve other parts.
+// prefetch fetches and applies parts before the round is complete. It retries missing and invalid
+// parts only in rounds decided by votes, where this party's vote depends on them. Untried parts are
+// fetched first, so that retries cannot starve them.
 func (n *node) prefetch() error {
 	attempts := func(slot schema.Slot) int { return n.failures[slot].attempts }
 	due := slices.DeleteFunc(n.Machine.Prefetch(), func(slot schema.Slot) bool {

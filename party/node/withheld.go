@@ -66,8 +66,9 @@ func (n *node) awaitWithheld() error {
 }
 
 // reportWithheld logs the members whose withheld parts are missing, or ends the session if the
-// deadline has passed. It does nothing unless n.reportRequested is set. The parts are fetched once
-// more after that field is set, so no member is blamed for a part that had already arrived.
+// deadline has passed. It does nothing unless n.reportRequested is set. The node fetches again
+// between the request and the report, so that no member is blamed for a part that had already
+// arrived.
 func (n *node) reportWithheld() error {
 	now, w := n.reportRequested, &n.clock.waiting
 	n.reportRequested = time.Time{}
@@ -89,8 +90,9 @@ func (n *node) reportWithheld() error {
 // The log does not order parts relative to heads, so the abort takes precedence even if the parts
 // arrive. Otherwise the outcome would depend on when the log is read.
 //
-// The exception is a restarted party that has already signed a head for the next round. It had seen
-// no abort at that time, so it tries to fetch the parts first, to reach the same outcome as before.
+// The exception is a restarted party that has already signed a head for the next round. The party
+// had seen no abort when it signed, so it tries to fetch the parts first, to reach the same outcome
+// as before.
 func (n *node) lookForAborts() error {
 	var abort error
 	for _, name := range n.Roster.Names() {
@@ -107,7 +109,8 @@ func (n *node) lookForAborts() error {
 			continue
 		}
 		if name == n.Machine.Self() && n.backoff == 0 {
-			if event.Head.Abort != nil && n.deadlinePassed(n.Start) { // an earlier run already waited for the parts
+			// Do not wait again if this party has already aborted and the deadline has passed.
+			if event.Head.Abort != nil && n.deadlinePassed(n.Start) {
 				n.reportRequested = n.Start
 			}
 			return nil
@@ -118,9 +121,9 @@ func (n *node) lookForAborts() error {
 	return nil
 }
 
-// abortError returns a [party.Aborted] if event is an abort in the session's protocol version, at
-// most two rounds ahead of the current one, and nil otherwise. Once an abort is pending, the first
-// such record in log order takes effect, so a later one cannot change who is blamed.
+// abortError returns a [party.Aborted] if event is a valid abort, and nil otherwise. A valid abort
+// uses the session's protocol version and is at most two rounds ahead. Once an abort is pending,
+// the first valid one on the log takes effect, so a later one cannot change who is blamed.
 func (n *node) abortError(event schema.Event) error {
 	if event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
 		return nil

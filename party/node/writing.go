@@ -36,10 +36,10 @@ func (w *writeWindow) begin(effect party.Effect) error {
 	if found && cached.digest == sha256.Sum256(effect.Data) {
 		return n.checkAppend(effect, nil)
 	}
-	// A part that may conflict with a record on the log is written with no other write in flight.
-	// Otherwise later parts could permanently fill their slots with wrong data before the conflict
-	// is noticed. This applies to random data, which another instance of this party may have
-	// written first, and to parts that would differ if the input had changed across a restart.
+	// If a part may conflict with a record on the log, write it alone. Otherwise later parts could
+	// permanently fill their slots with wrong data before the conflict is noticed. Random data may
+	// conflict because another instance of this party may have written first. Other parts may
+	// conflict because the input changed across a restart.
 	exclusive := effect.FirstWins || found || (slot.Round == 0 && slot.To == schema.All)
 	_, ahead := bus.Window(n.Log)
 	if exclusive || (len(w.pending) > 0 && w.pending[0].exclusive) {

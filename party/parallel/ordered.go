@@ -48,6 +48,6 @@ func Ordered[T any](n, ahead int, compute func(i int) T) iter.Seq2[int, T] {
 	}
 }
 
-// Ahead returns a value for the ahead argument of [Ordered] that keeps all processors busy,
-// assuming that all but a few per cent of each call's work is itself parallel.
+// Ahead returns a value for the ahead argument of [Ordered] that keeps all processors busy. It
+// assumes that only a few per cent of the work in each compute call is serial.
 func Ahead() int { return 2 + runtime.GOMAXPROCS(0)/4 }

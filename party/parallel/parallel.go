@@ -75,9 +75,9 @@ func Clone[T any](list []T, capacity int) []T {
 	return copied
 }
 
-// Collect splits [0, n) like [Ranges], calls the items function for each range, and returns the
-// values that it passes to add, in range order. A preliminary pass counts the values to size the
-// result, so items must add the same number of values each time it is called for a range.
+// Collect splits [0, n) like [Ranges] and calls items for each range. It returns the values passed
+// to add, in range order. A preliminary pass counts the values to size the result, so items must
+// add the same number of values in both passes.
 func Collect[T any](n, size int, items func(from, to int, add func(T))) []T {
 	starts := Map(n, size, func(from, to int) (count int) {
 		items(from, to, func(T) { count++ })

@@ -11,7 +11,7 @@ type Others int
 // Values of Others.
 const (
 	Live     Others = iota // run the other members' machines
-	Recorded               // replay their records from the reference run, which is faster
+	Recorded               // replay the other members' records from the reference run; faster than Live
 )
 
 // CrashEverywhere reruns the session once per crash point, crashing and restarting member at that
@@ -73,7 +73,8 @@ func (ref *Reference) FailAndRetry(member int) error {
 }
 
 // AllCrashes runs CrashEverywhere (with [Stride]) and CrashAgainAndAgain for member, then
-// FailAndRetry for every member. It returns the counts that the first two report.
+// FailAndRetry for every member. It returns CrashEverywhere's number of runs and
+// CrashAgainAndAgain's number of starts.
 func (ref *Reference) AllCrashes(member int) (runs, starts int, err error) {
 	if runs, err = ref.CrashEverywhere(member, Live, Stride); err != nil {
 		return runs, 0, err
@@ -166,10 +167,10 @@ func (ref *Reference) runWithOthers(log *Log, member int, others Others, step fu
 	return checkAllDone(readers)
 }
 
-// TakeOver tests failover between two copies of member that both run from the start. For each
-// record that member writes, it runs the session twice, stopping the first copy permanently just
-// before or just after the write, usually in the middle of a message. It returns the number of
-// runs.
+// TakeOver tests failover between two copies of member that start together. It runs the session
+// twice for each record that member writes. The first copy stops permanently just before the write
+// in one run, and just after it in the other, usually in mid-message. TakeOver returns the number
+// of runs.
 func (ref *Reference) TakeOver(member int) (int, error) {
 	runs := 0
 	for _, subject := range ref.Log.Order {

@@ -11,9 +11,9 @@
 // # Rules
 //
 // A [Session] describes how to create the parties, and [Session.Run] runs them without faults to
-// produce a [Reference]. Every other run must produce the same results and the same log, byte for
-// byte. Only votes may differ, because members stop voting once a majority has voted. Each of these
-// checks, called rules, disturbs the session differently:
+// produce a [Reference]. Every other run must produce the same results and the same records, byte
+// for byte. Only votes may differ, because members stop voting once a majority has voted. Each of
+// the following checks, called rules, disturbs the session differently:
 //
 //   - [Reference.CrashEverywhere]: a party crashes before and after every operation
 //   - [Reference.CrashAgainAndAgain]: a party crashes repeatedly, later after each restart

@@ -31,9 +31,9 @@ type Step struct {
 // interleave parties as finely as real processes.
 type Reader struct {
 	Machine *party.Machine
-	// Fault, if not nil, is called before and after every effect. If it returns an error, the step
-	// fails. An error after the effect simulates an operation that succeeded but was reported as
-	// failed.
+	// Fault, if not nil, is called before each operation, and again if the operation succeeds. If
+	// it returns an error, the step fails. An error from the second call simulates an operation
+	// that succeeded but was reported as failed.
 	Fault func(Step) error
 	// NoPrefetch stops the reader from fetching parts until their round is complete. This also
 	// keeps it from voting in a round that has parts to fetch.
@@ -49,7 +49,7 @@ type Reader struct {
 	prefetching bool                // the current effects fetch parts of an incomplete round, and may fail
 	failedAt    map[schema.Slot]int // length of the log when each part's prefetch last failed
 	sent        int                 // one more than the last round in which this reader has sent its head
-	voted       int                 // slot round of the last FirstWins record written; prevents repeated votes
+	voted       int                 // Slot.Round of the last FirstWins record written; prevents duplicate votes
 	ignored     int
 	err         error // error returned by the last step
 }
