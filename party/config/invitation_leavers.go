@@ -8,16 +8,16 @@ import (
 	"riskprop/party/dates"
 )
 
-// Leaver is a bank that has left the consortium but is still a member for an earlier month that can
-// run.
+// Leaver is a bank that has left the consortium but may still take part in a run for an earlier
+// month.
 type Leaver struct {
 	Public           // the bank's newest public file
-	Until  time.Time // when the last of the months in which the bank is a member can no longer run
+	Until  time.Time // latest time at which any of the bank's months may run
 }
 
 // Leavers returns the banks that are not in [Invitation.Consortium] but still need a login for an
 // open month. A month stays open until its deadline or, if it has none, for a year after it ends. v
-// may be nil. It is exported for riskprop's own commands.
+// may be nil. Leavers is exported for riskprop's own commands.
 func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 	if v == nil {
 		return nil
@@ -51,8 +51,9 @@ func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 }
 
 // newestEntry returns the public file most recently assigned to the named party, or the zero value.
-// This is not always the last one listed. If the party replaces a leaked login and then leaves, a
-// later edition may list the leaked login again when it copies an earlier month's roster.
+//
+// The last file listed may be outdated. Suppose that a party replaces a leaked login and then
+// leaves. An edition that copies an earlier month's roster may then list the leaked login again.
 func (v *Invitation) newestEntry(name string) (newest Public) {
 	var since string
 	for i, s := range v.sections {

@@ -63,14 +63,15 @@ func (s *section) parseLog(source string) error {
 	return m.verdict(nil)
 }
 
-// logSections returns a log section that switches to a.Log starting at the month given by from, and
-// clears a.Log so that the servers section keeps its log name. For a new invitation, it sets a.Log
-// to the name of the first log instead.
+// logSections returns a log section that switches to the log a.Log. The parameter from is the first
+// month affected. logSections clears a.Log so that the servers section keeps its log name. For a
+// new invitation, it sets a.Log to the name of the first log instead.
 //
-// It returns no section if a.Log is empty or is a fixed name that those months already use. A fixed
-// name, one without MONTH or YEAR, is left in a.Log and so applies to all months if:
+// A name without a -MONTH or -YEAR suffix is called fixed. No section is returned if a.Log is empty
+// or is a fixed name that the affected months already use. In two further cases, a fixed name gets
+// no section, stays in a.Log and so applies to all months:
 //
-//   - the invitation is new or version 1, or
+//   - The invitation is new or has version 1.
 //   - a.From is empty and no log section exists, as in release 0.3.0.
 func (v *Invitation) logSections(a *Amendment, from string) ([]txtar.File, error) {
 	name := a.Log
@@ -192,8 +193,8 @@ func (p *Party) Logs(now time.Time) []Log {
 	return p.Invitation.Logs(now)
 }
 
-// LogOf returns the log name for month, or p.Log if month is invalid. It is exported for riskprop's
-// own commands.
+// LogOf returns the log name for month. It returns p.Log if month is invalid, or if p has no
+// invitation or overrides the log. LogOf is exported for riskprop's own commands.
 func (p *Party) LogOf(month string) string {
 	if !p.followsInvitation() || !IsMonth(month) {
 		return p.Log

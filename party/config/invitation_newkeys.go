@@ -12,8 +12,8 @@ import (
 )
 
 // WithKeys returns a copy of v in which p replaces the public file of the party with the same name
-// and role. The change starts at the month given by from (by default the current one), and leaves
-// other terms unchanged. WithKeys is exported for riskprop's own commands.
+// and role. Other terms are unchanged. The parameter from is the first month affected, and defaults
+// to the current month. WithKeys is exported for riskprop's own commands.
 func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 	from = cmp.Or(from, dates.Month(time.Now()))
 	if !IsMonth(from) {

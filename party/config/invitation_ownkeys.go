@@ -22,9 +22,10 @@ func (r Review) checkKeys(v *Invitation) error {
 // recognize. It checks even editions that apply to no month, since audits trust every roster in an
 // invitation.
 //
-// A party that joins for the first time may have lost all record of an earlier identity. In that
-// case, unknown keys are allowed if they satisfy mayPrecede and appear only before the party's
-// current keys. checkMonths restricts such keys to past months.
+// A party that joins for the first time may have lost all record of an earlier identity. On a first
+// join, unknown keys are therefore allowed if they are listed before the current keys and riskprop
+// init could have made that change (see mayPrecede). checkMonths restricts such keys to past
+// months.
 func (r Review) checkEditions(v *Invitation) error {
 	own := append([]Public{r.Self}, r.Former...)
 	mayBeLost := r.Accepted == nil
@@ -82,9 +83,9 @@ func (r Review) checkMonths(v *Invitation) error {
 	return nil
 }
 
-// ownKeys warns if the party is listed with signing or sealing keys other than its current ones,
-// unless the months are past and their entry is unchanged. On a first join, it also warns of any
-// identity that is neither c.Self nor in c.Former.
+// ownKeys warns if the party is listed with signing or sealing keys other than its current ones.
+// Past months are exempt if the party's entry is unchanged. On a first join, ownKeys also warns of
+// any identity under the party's name that is neither c.Self nor in c.Former.
 func (c *comparison) ownKeys() {
 	name := c.Self.Name
 	listed, _ := c.after.find(name)
@@ -122,8 +123,8 @@ func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
 	return warnings
 }
 
-// listed returns the distinct identities in all of v's rosters, including rosters that predate the
-// invitation.
+// listed returns the distinct identities in all of v's rosters, including rosters that the
+// consortium used before it had an invitation.
 func (v *Invitation) listed() (all []Public) {
 	for _, s := range v.sections {
 		if s.consortium == nil {
@@ -177,7 +178,7 @@ func (v *Invitation) latest(name string) Public {
 			return leaver
 		}
 	}
-	for _, c := range v.Consortium().All() { // finds current parties and those that predate the invitation
+	for _, c := range v.Consortium().All() { // search the current roster, then earlier ones
 		if p, found := c.Find(name); found {
 			return p
 		}

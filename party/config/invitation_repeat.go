@@ -72,15 +72,15 @@ func (v *Invitation) repeatableMonth(text string, now time.Time) (string, error)
 	return month, nil
 }
 
-// restate returns editions that reset the given sections to their contents in v. The parameter
-// first is the earliest month to reset.
+// restate returns editions that reset the given sections to their contents in v. Months earlier
+// than first are not affected.
 func (v *Invitation) restate(first string, sections []txtar.File) (editions []txtar.File) {
 	later := slices.DeleteFunc(slices.Clone(v.months), func(month string) bool { return month <= first })
 	for _, month := range slices.Insert(slices.Compact(later), 0, first) {
 		edition := []txtar.File{{Name: fromPrefix + month}}
 		for _, f := range sections {
 			s, found := v.terms(month)[f.Name]
-			if !found { // the bank codes are the only one of these sections that can be missing
+			if !found { // only the bank codes section can be missing here
 				s.data = fmt.Appendf(nil, "version: %d\n", fileVersion)
 			}
 			if month == first || s.from == month {
@@ -173,8 +173,8 @@ func (v *Invitation) repeats(month string) map[string]repeatedRun {
 		if template.name != sessionSection || template.from > month {
 			continue
 		}
-		// A repeat's edition starts in the repeated month, so only the ID of this template is
-		// needed. Parsing every template for every month would take quadratic time.
+		// A template that starts before month cannot be a repeat of it, so just record its session
+		// ID. Parsing every template for every month would take quadratic time.
 		if template.from < month {
 			earlier[strings.ReplaceAll(template.session, monthPlaceholder, month)] = true
 			continue

@@ -25,10 +25,9 @@ func (m *mapping) meanScore(s *Session) {
 	m.check("mean_score", CheckMeanScore(s.MeanScore))
 }
 
-// ScaleWarnings warns if s.MeanScore is set and the initial scores that l sends to other banks do
-// not have roughly that mean. A score of 1 is assumed to mark a reported account, whose scaled
-// score could have been anything from 0 to 1. ScaleWarnings is exported for riskprop's own
-// commands.
+// ScaleWarnings warns if the mean of the initial scores that l sends to other banks is not close to
+// s.MeanScore, when that is set. It assumes that a score of 1 marks a reported account and may have
+// replaced any scaled score from 0 to 1. ScaleWarnings is exported for riskprop's own commands.
 func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 	var sum, reported float64
 	for _, a := range l.Accounts {

@@ -17,10 +17,10 @@ import (
 type Terms struct {
 	Month      string
 	Session    *Session
-	Consortium *Consortium // nil if Month precedes the first edition
+	Consortium *Consortium // the month's parties; nil if Month precedes the first edition
 	Version    int         // invitation format version for this month: 1 or 2
 	Edition    int         // number of editions in the whole invitation
-	MaxRuns    int         // run limit from the template; defaults to 1 in version 2; 0 means no limit
+	MaxRuns    int         // maximum runs of the month; the default is 1, or 0 (no limit) in version 1
 
 	// Digest is a hash of the version, log name, manifest, Codes, start_by, ceilings and
 	// mean_score, independent of their formatting. It is zero if Month precedes the first edition.

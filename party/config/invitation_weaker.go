@@ -44,7 +44,7 @@ func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 		"method":    {b.Neighbourhood && !a.Neighbourhood, "the scores of payees leave the bank too"},
 		"grace":     {b.Grace < a.Grace, "the others proceed sooner without a slow bank"},
 
-		// The methods repetition, deadline, members and ceilings check these parameters.
+		// These have their own checks: see repetition, deadline, members and ceilings.
 		"session": {}, "deadline": {}, "roster": {}, "max_accounts": {},
 		// These cannot change, because checkTemplate allows only one value for each.
 		"version": {}, "covers": {},
@@ -63,8 +63,8 @@ func without(list, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(item string) bool { return slices.Contains(other, item) })
 }
 
-// comparison detects weakened terms in one range of months, within which the offered invitation's
-// terms do not change.
+// comparison detects weakened terms in one range of months. The offered terms are constant within
+// that range.
 type comparison struct {
 	Review
 	offered       *Invitation
@@ -78,7 +78,7 @@ type comparison struct {
 	codeChanges map[[2]int][]string // cached bank code warnings, keyed by old and new edition
 }
 
-// isNew reports whether the party has accepted no terms for the span.
+// isNew reports whether the party has yet to accept terms for the months in c.span.
 func (c *comparison) isNew() bool { return c.Accepted == nil || !c.wasParty }
 
 func (c *comparison) warn(term, format string, args ...any) {
@@ -141,8 +141,8 @@ func valueText(f schema.Field) string {
 	return f.Value
 }
 
-// weakKey warns of a key size or threshold below the default, unless the party has already accepted
-// it.
+// weakKey warns of a key size below SecureKeyBits or a threshold below the default, unless the
+// party has already accepted that value.
 func (c *monthComparison) weakKey(a, b schema.PropagateManifest, first bool) {
 	if b.KeyBits < SecureKeyBits && (first || b.KeyBits != a.KeyBits) {
 		c.warn("key_bits", "key_bits is %d, which is only for tests: real data need at least %d",
@@ -158,9 +158,9 @@ func (c *monthComparison) weakKey(a, b schema.PropagateManifest, first bool) {
 
 func (r Review) expired(s *Session) bool { return !s.Deadline.IsZero() && r.Now.After(s.Deadline) }
 
-// deadline warns if the month's deadline is extended or removed, or if a past month becomes able to
-// run. Adding a deadline can have that effect, because riskprop monthly treats an old month without
-// a deadline as history and does not run it.
+// deadline warns if the month's deadline is extended or removed, or if the new terms allow a past
+// month to run. Even adding a deadline can allow that, because riskprop monthly does not run an old
+// month that has none.
 func (c *monthComparison) deadline() {
 	due := c.month < dates.LastMonth(c.Now) && c.next.Deadline.After(c.Now)
 	switch {

@@ -23,7 +23,7 @@ type Map struct {
 	Decimal   rune            // decimal separator; 0 to detect it
 	Encoding  string          // character encoding; empty to detect it
 	Sheet     string          // worksheet name; empty selects the sheet with the mapped columns
-	Header    *bool           // whether there is a header row, if columns are given by position; nil to detect it
+	Header    *bool           // whether a table mapped by column position has a header row; nil to detect it
 	Missing   map[string]bool // extra upper-case values that mean "no account" or "no bank"
 
 	Transactions TransactionColumns
@@ -48,7 +48,7 @@ type Map struct {
 	Currency string // ISO currency code for rows that specify none; may be empty
 	Base     string // currency that amounts are converted to, if the invitation sets one
 
-	Sources      []Source // additional transaction layouts; if set, Transactions may be zero
+	Sources      []Source // additional transaction layouts; if there are any, Transactions is optional
 	AccountFiles []string // path patterns of the account tables, as in Source.Files
 
 	Dismiss []string // warnings about a table's structure to suppress, such as "change-feeds"
@@ -66,9 +66,9 @@ type TransactionColumns struct {
 	Account, Counterparty, CounterpartyBank string
 	Debit, Credit                           string // separate amount columns, used instead of Amount
 	Direction                               string // marks Amount as a debit or a credit
-	TimeOfDay                               string // used if the Time column holds only the date
+	TimeOfDay                               string // time column, if Time holds only the date
 	Count                                   string // number of payments aggregated in the row
-	ID, IDPart                              string // together identify a payment; IDPart is optional
+	ID, IDPart                              string // columns that together identify a payment; IDPart is optional
 }
 
 // Negative is the meaning of a negative amount, or empty if the mapping does not specify one.
@@ -225,8 +225,8 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		t.forbid("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
 		c.Account = t.text("account")
-		// The counterparty column is optional unless its bank is mapped, because cash and card
-		// tables have no counterparty.
+		// Cash and card tables have no counterparty, so that column is required only if
+		// counterparty_bank is set.
 		if t.has("counterparty_bank") {
 			t.require("counterparty")
 		}

@@ -19,7 +19,7 @@ const (
 	needsDates      = "a mapping with sources needs dates: write a layout such as YYYY-MM-DD"
 )
 
-// The keys that mapFormat and mapRows read.
+// formatKeys and rowKeys list the YAML keys read by mapFormat and mapRows, respectively.
 var (
 	formatKeys = []string{"delimiter", "decimal", "encoding", "sheet", "header", "missing"}
 	rowKeys    = []string{"transactions", "negative", "direction", "reversals", "only", "skip", "cash"}

@@ -19,14 +19,18 @@ const (
 // Time describes the format of timestamps and their grouping into periods. The zero value means a
 // single period.
 type Time struct {
-	Layout string        // date format such as DD.MM.YYYY, "unix" or "serial" (spreadsheet dates); else empty
-	Unit   time.Duration // a day or an hour if times are day or hour numbers; otherwise 0
+	// Layout is "unix", "serial" (spreadsheet dates) or a date format such as DD.MM.YYYY. It is
+	// empty if times are not calendar dates.
+	Layout string
+	Unit   time.Duration // unit of times that are given as a count of days or hours; otherwise 0
 	Days   int           // period length; 0 means a calendar month
-	// Start is the first day of period 0. If it is zero, period 0 starts on the day of the earliest
-	// included payment, or on day 0 if Unit is set and the tables belong to a single bank.
-	Start  time.Time
-	End    time.Time // last day to include; zero means no limit
-	Margin int       // days around a period used to match payments that banks booked on different days
+	// Start is the first day of period 0. It defaults to the day of the earliest included payment.
+	// If Unit is set and the tables belong to a single bank, it defaults to day 0 instead.
+	Start time.Time
+	End   time.Time // last day to include; zero means no limit
+	// Margin is the number of extra days read before and after a period, to match payments that two
+	// banks booked on different days.
+	Margin int
 
 	Zone       *time.Location // consortium's time zone, which sets day boundaries; may be nil
 	ExportZone *time.Location // zone of timestamps without an offset; nil means Zone
@@ -52,7 +56,7 @@ func (m *mapping) mapTime(described *Map) {
 	}
 	if described.Sources != nil && !m.has("transactions") {
 		f.forbid(belongsToSource, "layout")
-		t.Layout = described.Sources[0].Time.Layout // a non-empty Layout marks times as calendar dates
+		t.Layout = described.Sources[0].Time.Layout // Layout must be non-empty when times are calendar dates
 	} else if !m.mapTimeLayout(f, described) {
 		return
 	}

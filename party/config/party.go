@@ -36,10 +36,10 @@ type Party struct {
 	Data          string   // folder with accounts.csv and transactions.csv, see DataDir; members only
 	Scores        string   // folder for the results; members only
 	Keys          string   // optional folder for imported key shares
-	State         string   // folder for watermarks, locks and other state; defaults to the identity file's folder
+	State         string   // folder for progress files, locks and other state; defaults to Identity's folder
 	Metrics       string   // optional host:port on which to serve metrics
 	MetricsFolder string   // optional folder for node_exporter metrics files
-	Workers       *Workers // nil if the party computes everything itself
+	Workers       *Workers // connection to worker processes; nil if the party computes everything itself
 
 	Session       string // path of the default session file for commands; may be empty
 	SharedAccount bool   // all parties share one NATS account
@@ -53,15 +53,15 @@ type Party struct {
 	CertFile, KeyFile string // optional TLS client certificate and key
 	InboxPrefix       string // prefix of reply subjects; defaults to "_INBOX_" + Name
 
-	Invitation *Invitation // nil unless the party joined by invitation
-	Monthly    *Monthly    // nil if the bank prepares its own data
+	Invitation *Invitation // accepted invitation; nil unless the party joined by invitation
+	Monthly    *Monthly    // settings for converting exports; nil if the bank prepares its own data
 
 	// HubLimit, if non-zero, lowers the scores of the bank's accounts with more than this many
 	// counterparties. It applies to newly started sessions that use the neighbourhood method.
 	HubLimit uint32
 
-	// literalMonths is the number of occurrences of "MONTH" in Data that are not placeholders,
-	// because they are part of the path of the configuration file's folder.
+	// literalMonths counts the occurrences of "MONTH" in Data that come from the path of the
+	// configuration file's folder. They are not placeholders.
 	literalMonths int
 }
 
@@ -251,7 +251,7 @@ func checkServer(text string) error {
 // isWebSocket reports whether a server address has the wss scheme.
 func isWebSocket(server string) bool { return strings.HasPrefix(strings.ToLower(server), "wss:") }
 
-// hostAndOptionalPort reports whether u has a host and its port, if any, is valid.
+// hostAndOptionalPort reports whether u.Host has the form host or host:port.
 func hostAndOptionalPort(u *url.URL) bool {
 	return checkAddress(u.Host) == nil || checkAddress(u.Host+":443") == nil
 }

@@ -14,7 +14,7 @@ type Monthly struct {
 	Labels  string // path of the file of alert outcomes, shared by all months
 
 	Learn       bool     // derive initial scores from a model trained on past reports
-	HideReports bool     // send the model's score instead of 1 for reported accounts
+	HideReports bool     // for a reported account, send the model's score instead of the maximum score, 1
 	TrainOn     []string // additional labels that mark an account as reported
 	Experience  string   // optional folder of model summaries (experience files) shared by other banks
 

@@ -9,7 +9,7 @@ import (
 
 // Workers configures the connection of a party or its workers to the bank's internal NATS server.
 type Workers struct {
-	Servers     []string // tls://host:port
+	Servers     []string // server addresses, in the form tls://host:port
 	CA          string   // path of the servers' CA certificate; empty for the system roots
 	Credentials string   // private file with the seed of a NATS user
 	Jobs        int      // number of jobs the party keeps in flight; 0 for the default
@@ -41,8 +41,8 @@ func checkWorkersServer(text string) error {
 	return nil
 }
 
-// workers reads the "workers" section. Jobs reveal the bank's data, so it rejects any address that
-// is also one of the consortium's servers, which logServers lists.
+// workers reads the "workers" section. It rejects the consortium's servers, listed in logServers,
+// because the jobs sent to workers reveal the bank's data.
 func (m *mapping) workers(logServers []string) *Workers {
 	w := &Workers{CA: m.pathOr("ca"), Credentials: m.path("credentials")}
 	w.Servers = m.texts("servers", maxServers, func(server string) error {

@@ -232,7 +232,7 @@ func CreateIdentity(path, name string, role Role, passphrase []byte) (Public, er
 	return id.Public(), nil
 }
 
-// ReadIdentity reads an identity file, which must be accessible only to its owner. It calls
+// ReadIdentity reads an identity file, whose permissions must satisfy [CheckPrivate]. It calls
 // passphrase only if the file is encrypted, and wipes the passphrase after use.
 func ReadIdentity(path string, passphrase func() ([]byte, error)) (*Identity, error) {
 	// Reject a public file given by mistake before the permission check reports it as an exposed
