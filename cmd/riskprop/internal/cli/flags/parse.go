@@ -20,7 +20,8 @@ func Given(c *kong.Context, name string) *kong.Flag {
 
 var leadingZeros = regexp.MustCompile(`^([+-]?)0[0_]*(\d)`)
 
-// Decimal returns the parser options that make 010 mean ten. By default, kong reads it as octal.
+// Decimal returns parser options that read integers with leading zeros as decimal. By default, kong
+// reads them as octal.
 func Decimal() (options []kong.Option) {
 	defaults := kong.NewRegistry().RegisterDefaults()
 	decode := func(c *kong.DecodeContext, target reflect.Value) error {

@@ -28,7 +28,7 @@ import (
 // Input is the data of all banks in a run.
 type Input struct {
 	Name    string           // display name of the data set
-	Ledgers []*ledger.Ledger // sorted by bank
+	Ledgers []*ledger.Ledger // one ledger per bank, sorted by bank name
 }
 
 // Banks maps each bank's name to its data source, which has not been read yet.
@@ -90,8 +90,8 @@ func Find(dir string) (string, Banks, error) {
 	return dir, banks, nil
 }
 
-// singleBank returns dir if it is itself a bank's folder, or its subfolder if it holds exactly one
-// bank. Otherwise it returns "".
+// singleBank returns dir if dir is itself a bank's folder. If dir contains exactly one bank folder,
+// it returns that folder. Otherwise it returns "".
 func singleBank(dir string, banks Banks) string {
 	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil && len(banks) < schema.MinMembers {
 		return dir
@@ -140,8 +140,8 @@ func Name(dir string) (string, error) {
 	return filepath.Base(path), nil
 }
 
-// Named returns the sorted names of all banks that appear in the transactions in files, together
-// with bank itself. It omits the placeholder [config.OutsideBank].
+// Named returns a sorted list of the given bank and the banks that its transactions mention. It
+// omits the placeholder [config.OutsideBank].
 func Named(bank string, files ledger.Files) ([]string, error) {
 	banks, err := files.Banks(bank)
 	return slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank }), err
@@ -180,7 +180,9 @@ func (in *Input) Edges() (count int) {
 	banks := in.Banks()
 	for i, l := range in.Ledgers {
 		count += l.Len()
-		next := make([]int, i) // cursor into each earlier ledger; all ledgers sort their edges the same way
+		// next[j] is the next edge to compare in ledger j. One pass suffices because all ledgers
+		// sort their edges the same way.
+		next := make([]int, i)
 		for _, e := range l.All() {
 			peer := slices.Index(banks[:i], l.Peer(e))
 			for ; peer >= 0 && next[peer] < in.Ledgers[peer].Len(); next[peer]++ {
@@ -207,8 +209,8 @@ func (in *Input) Warn(u *ui.UI) {
 	}
 }
 
-// Matches summarizes how well each ledger agrees with the other banks' ledgers, keyed by bank name.
-// matched[i] is the result of that comparison for ledgers[i].
+// Matches returns, by bank name, a summary of how well each ledger agrees with the others.
+// matched[i] holds the matching results for ledgers[i].
 func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]analysis.Match {
 	byBank := make(map[string][]analysis.Match)
 	for i, l := range ledgers {

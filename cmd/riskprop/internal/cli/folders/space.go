@@ -28,8 +28,8 @@ func CheckLogSpace(dir, setting string, size int64) error {
 // WarnOfLogSpace warns if the temporary directory may be too small for an embedded NATS server's
 // log. The run may still succeed, since size is an upper estimate and the server reserves no space.
 //
-// If a warning was printed, the returned function replaces errors typical of a full disk with that
-// warning. It returns other errors unchanged.
+// If a warning was printed and an error suggests a full disk, explain returns the warning as the
+// error. Otherwise explain returns its argument.
 func WarnOfLogSpace(u *ui.UI, size int64) (explain func(error) error) {
 	shortage := CheckLogSpace(os.TempDir(), "TMPDIR", size)
 	if shortage != nil {

@@ -11,9 +11,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Compare checks that every metric used by the alerts and dashboard for audience ("bank" or
-// "operator") is either in registry or listed in the others argument. The working directory must be
-// the calling test's package folder.
+// Compare checks that the metrics used by the alerts and dashboard for audience ("bank" or
+// "operator") exist in registry. others names additional metrics to accept. Only metrics prefixed
+// riskprop_, process_ or go_ are checked. The working directory must be the calling test's package
+// folder.
 func Compare(t *testing.T, audience string, registry *prometheus.Registry, others ...string) {
 	t.Helper()
 	exist := others

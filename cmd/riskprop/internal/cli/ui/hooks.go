@@ -25,7 +25,7 @@ func (u *UI) showEvent(e client.Event) {
 	switch {
 	case e.Kind == client.Warning:
 		u.Warn("%s", e.Text)
-	case e.Kind == client.Outage && u.quiet && u.json.Load(): // Answer would discard the text
+	case e.Kind == client.Outage && u.quiet && u.json.Load(): // u.Answer prints nothing with --quiet and --json
 		u.Detail("%s", strings.TrimSpace(e.Text))
 	case e.Kind == client.Outage: // shown even with --quiet, to explain why the party is waiting
 		u.Answer("%s", e.Text)

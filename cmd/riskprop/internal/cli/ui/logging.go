@@ -24,8 +24,8 @@ type LogOptions struct {
 	JSONLogs bool `name:"json-logs" help:"Write all messages to standard error as JSON lines, for running as a service."`
 }
 
-// LogWith routes subsequent messages through logger if o.JSONLogs is set, enabling the info level
-// so that they appear. It returns the possibly adjusted logger.
+// LogWith routes subsequent messages through logger if o.JSONLogs is set, and returns logger with
+// the info level enabled. Otherwise it returns logger unchanged.
 func (u *UI) LogWith(logger zerolog.Logger, o LogOptions) zerolog.Logger {
 	if !o.JSONLogs {
 		return logger

@@ -1,4 +1,4 @@
-// Package ui writes all user-facing output and chooses the stream for it:
+// Package ui writes the commands' user-facing output and chooses the stream for it:
 //
 //   - A command's main output (steps, timings and results) goes to standard output. With --json, it
 //     goes to standard error, and standard output carries a single JSON object.
@@ -29,8 +29,8 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// UI serializes a command's writes to standard output and standard error. It is safe for concurrent
-// use.
+// UI serializes a command's writes to standard output and standard error. Once configured, it is
+// safe for concurrent use.
 type UI struct {
 	stdout, stderr io.Writer
 	fail           context.CancelCauseFunc        // cancels the command
@@ -92,8 +92,8 @@ func (u *UI) OnlyJSON() {
 }
 
 // Quiet suppresses progress and the client package's informational events. It also suppresses Say,
-// Text and Note, unless outputIsAnswer is set because the command prints its result with them. Call
-// it before the command runs.
+// Text and Note, unless outputIsAnswer is set. Set outputIsAnswer if those methods print the
+// command's result. Call Quiet before the command runs.
 func (u *UI) Quiet(outputIsAnswer bool) {
 	u.quiet, u.muted = true, !outputIsAnswer
 	if u.json.Load() { // the JSON object already carries the result
@@ -101,7 +101,7 @@ func (u *UI) Quiet(outputIsAnswer bool) {
 	}
 }
 
-// SetVerbose records --verbose. Call it before the command runs.
+// SetVerbose records whether --verbose was given. Call it before the command runs.
 func (u *UI) SetVerbose(verbose bool) { u.verbose = verbose }
 
 // Verbose reports whether --verbose was given.

@@ -40,7 +40,7 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		}
 		u.Answer("%s", agreed.Fingerprint())
 		threshold := agreed.Threshold
-		if v := agreed.Invitation; v != nil { // the session template may override the threshold
+		if v := agreed.Invitation; v != nil { // an invitation's session template may override agreed.Threshold
 			all := v.Thresholds()
 			threshold = all[len(all)-1].Threshold
 		}

@@ -25,7 +25,7 @@ type Connection struct {
 	Log           string   `placeholder:"NAME" help:"With --server: the name of the log, the same at all parties (default: RISK)."`
 }
 
-// Validate returns an error for flags that would have no effect.
+// Validate rejects connection flags without --server, and --server with --renew.
 func (c *IdentityOptions) Validate() error {
 	needsServer := c.SharedAccount || c.CA != "" || c.AllowNonTLS || c.Log != ""
 	switch {

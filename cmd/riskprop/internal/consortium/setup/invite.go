@@ -63,8 +63,8 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	j := joiner{UI: u, file: o.Config, party: p, invitation: v}
-	// The operator supplied these files, so its entries in them are trusted as its former
-	// identities.
+	// The operator supplied the --earlier files, so trust the former identities that they list
+	// under the operator's name.
 	for _, earlier := range a.Earlier {
 		if former, found := earlier.Find(p.Name); found {
 			j.former = append(j.former, former)
@@ -125,7 +125,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(j.report)
 }
 
-// sayUnchanged points out settings that the operator may wrongly expect this invocation to change.
+// sayUnchanged tells the operator about settings that stay unchanged, where that may be a surprise.
 func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) {
 	switch {
 	case before == nil:

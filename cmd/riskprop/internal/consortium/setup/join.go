@@ -238,7 +238,7 @@ func (j *joiner) createMonthlyFiles(ctx context.Context) error {
 			filepath.Join(m.Exports, dates.LastMonth(time.Now())), m.Mapping)
 		return nil
 	}
-	const history = 13 // the monthly command reads one month plus up to 12 earlier ones
+	const history = 13 // months that the monthly command reads: one plus up to 12 earlier ones
 	var months []string
 	for _, entry := range slices.Backward(entries[max(0, len(entries)-history):]) {
 		dir := filepath.Join(m.Exports, entry.Name())
@@ -255,7 +255,9 @@ func (j *joiner) createMonthlyFiles(ctx context.Context) error {
 			m.Mapping)
 		return nil
 	}
-	if len(months) > 1 { // earlier months may have other layouts, or rare rows such as reversals
+	// Draft again with the earlier months, which may have other layouts or rare rows such as
+	// reversals.
+	if len(months) > 1 {
 		all, err := j.draftMapping(ctx, months...)
 		if err != nil {
 			j.Warn("the draft may not cover the layouts of earlier months")
@@ -288,8 +290,8 @@ func (j *joiner) draftMapping(ctx context.Context, exports ...string) ([]byte, e
 var redundantMappingLines = regexp.MustCompile(
 	`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
 
-// periodAllLine matches "period: all" in a mapping drafted from several months. It is replaced
-// because the monthly command reads one month at a time.
+// periodAllLine matches "period: all" in a mapping drafted from several months. That line must be
+// replaced, because the monthly command reads one month at a time.
 var periodAllLine = regexp.MustCompile(`(?m)^  period: all\b.*`)
 
 var draftedRates = regexp.MustCompile(`(?m)^rates:.*\n(?:  .*\n)*`)

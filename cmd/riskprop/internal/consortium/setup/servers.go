@@ -49,7 +49,7 @@ type ServerOptions struct {
 	ui.Format
 }
 
-// accountsFile holds the members' NATS accounts. It is the only server file that changes when the
+// accountsFile holds the parties' NATS accounts. It is the only server file that changes when the
 // membership does.
 const accountsFile = "accounts.conf"
 
@@ -68,8 +68,8 @@ func (c ServerOptions) consortium() (*config.Consortium, error) {
 	return config.Load(c.Consortium, config.ParseConsortium)
 }
 
-// Run writes the servers' configuration files and any generated certificates. It writes either all
-// of the files or none.
+// Run writes the servers' configuration files and any generated certificates. If a write fails, it
+// removes the files already written.
 func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	consortium, err := c.consortium()
 	if err != nil {
@@ -132,8 +132,8 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": paths, "servers": addresses})
 }
 
-// sayNext prints the parties' optional connection settings (CA, WebSocket and monitoring addresses)
-// and advice on certificate renewal.
+// sayNext prints any CA file, WebSocket addresses and monitoring address for the parties to
+// configure. It also gives advice on certificate renewal.
 func (c *ServerOptions) sayNext(u *ui.UI) {
 	switch {
 	case c.DevCA:

@@ -63,7 +63,7 @@ func releaseTerms(v *config.Invitation) (terms []mainTerm) {
 	starts = slices.Compact(starts)
 	for i, from := range starts {
 		span := config.Months{From: from}
-		month := max(from, dates.Month(time.Now())) // the month of the span that is nearest to today
+		month := max(from, dates.Month(time.Now())) // use the month in span that is closest to today
 		if i+1 < len(starts) {
 			span.Until = dates.AddMonths(starts[i+1], -1)
 			month = min(month, span.Until)
@@ -119,8 +119,8 @@ func sayTerms(u *ui.UI, offered, accepted *config.Invitation) {
 	isKnown := func(t mainTerm) bool { return slices.ContainsFunc(known, t.restates) }
 	newShares := slices.DeleteFunc(releaseTerms(offered), isKnown)
 	terms := slices.DeleteFunc(mainTerms(offered), func(t mainTerm) bool {
-		// Repeat the warning about missing ceilings for months in which the fraction of released
-		// scores changes.
+		// If the fraction of released scores changes in a month without ceilings, repeat the
+		// warning that ceilings are missing.
 		qualifiesNewShare := t.text == withoutCeilings+"." && slices.ContainsFunc(newShares, t.overlaps)
 		return isKnown(t) && !qualifiesNewShare
 	})

@@ -10,9 +10,10 @@ import (
 	"riskprop/schema"
 )
 
-// withForgotten returns v with updated advice if the month is waiting for a bank that may never run
-// it. The local party knows whether it has already finished the month or deleted it with riskprop
-// forget. For other banks, the only sign is that they have consented to deleting the log.
+// withForgotten returns v with updated advice if the month's run is waiting for a bank that may
+// never take part. The local party knows whether it has already finished the month or deleted it
+// with riskprop forget. For other banks, the only sign is that they have consented to deleting the
+// log.
 func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (month.View, error) {
 	if v.Phase != month.PhaseWaiting {
 		return v, nil
@@ -49,8 +50,8 @@ func (r *run) withLostSession(v month.View) month.View {
 	return v
 }
 
-// released returns the banks that have consented to deleting the named month's log and have
-// announced nothing about that month since.
+// released returns the banks that have consented to deleting the named month's log. It excludes a
+// bank that has since published a [schema.MonthEvent] for that month.
 func (r *run) released(ctx context.Context, log bus.Log, name string) (map[string]bool, error) {
 	var rosters []*schema.Roster
 	for _, c := range r.known.All() {

@@ -56,7 +56,8 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 	}
 	month := r.party.Invitation.MonthOf(id)
 	if file != nil {
-		// The error is ignored: a key generation session has no propagation manifest, and no month.
+		// Ignore the error: a key generation session has no propagation manifest, so month is
+		// empty.
 		manifest, _ := file.PropagateManifest(r.known, [32]byte{})
 		month = config.Month(manifest)
 	}

@@ -32,7 +32,7 @@ func (r *run) showMonths(ctx context.Context) error {
 		return err
 	}
 	incomplete := r.checkLogs(ctx, boards, all)
-	err = r.showBoards(ctx, boards) // reread to include heads that arrived during checkLogs
+	err = r.showBoards(ctx, boards) // reads the logs again, since records may have arrived during checkLogs
 	if err != nil || !r.Watch {
 		return cmp.Or(err, incomplete)
 	}
@@ -62,7 +62,7 @@ func (r *run) readBoards(ctx context.Context, boards *monitor.Boards) (monitor.O
 	if err != nil {
 		return monitor.Overview{}, err
 	}
-	r.useLog(boards.Log(r.party.Log)) // so that r.outage refers to the current log
+	r.useLog(boards.Log(r.party.Log)) // make r.outage report on the current log
 	return boards.Read(ctx, r.party, invitation, r.screen.Now())
 }
 
@@ -153,9 +153,9 @@ func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 	}
 }
 
-// terms reloads the invitation and returns its terms for the named month. If --session is set, it
-// instead returns the terms selected by a value of the form INVITATION@MONTH, or nil for any other
-// value.
+// terms reloads the invitation and returns its terms for the named month. If --session is set, that
+// flag selects the terms instead. The result is then nil unless the flag has the form
+// INVITATION@MONTH.
 func (r *run) terms(name string) (*config.Terms, error) {
 	if r.Session != "" {
 		return r.Session.Terms(), nil
@@ -172,9 +172,10 @@ func (r *run) terms(name string) (*config.Terms, error) {
 }
 
 // writeMonth prints r.month together with s, the status of the month's current attempt. The JSON
-// output describes the session if --session is set, and the month otherwise. The returned error
-// reflects the session's outcome, except that without --session it is ErrNoResult if the month must
-// be repeated.
+// output describes the session if --session is set, and the month otherwise.
+//
+// If the month must be repeated and --session is not set, writeMonth returns ErrNoResult. Otherwise
+// the error reflects the session's outcome.
 func (r *run) writeMonth(s session.Status) error {
 	m := monitor.Combine(*r.month, s)
 	var err error
