@@ -1,5 +1,5 @@
-// Example propagates risk scores between three banks, using riskprop as a library. Each player
-// prints the scores of its own accounts. Start reading at player.go.
+// Example propagates risk scores between three banks, called players, using riskprop as a library.
+// Each player prints the scores of its own accounts. Start reading at player.go.
 //
 // To run all players on an embedded server:
 //

@@ -15,13 +15,13 @@ import (
 type Estimate struct {
 	Note string `json:"note"` // human-readable summary of the estimate
 	// RoundsLeft is the number of rounds remaining, including the current one, or 0 if unknown. The
-	// rounds named "flags", whose number depends on the scores, count as one.
+	// number of "flags" rounds depends on the scores, so they are counted as a single round.
 	RoundsLeft int `json:"rounds_left,omitempty"`
-	// Mean is the mean duration of the completed rounds on which the estimate is based. During the
-	// search for a modulus, it is the mean duration of a failed attempt.
+	// Mean is the mean duration of the completed rounds on which the estimate is based. While key
+	// generation searches for a Paillier modulus, Mean is the mean duration of a failed attempt.
 	Mean    float64    `json:"mean_seconds,omitzero"`
 	Seconds float64    `json:"seconds,omitzero"` // estimated time left; may not cover all remaining rounds
-	End     *time.Time `json:"end,omitempty"`    // current time plus Seconds; nil if unknown or running late
+	End     *time.Time `json:"end,omitempty"`    // Status.Now plus Seconds; nil if unknown or the round is overdue
 }
 
 // newEstimate returns the estimate for a running session.

@@ -33,13 +33,13 @@ func Reach(ctx context.Context, log bus.Log, machine *party.Machine, found func(
 	return err
 }
 
-// EncryptionRound returns the number of a propagation's first score round. In protocol 6, this
-// requires replaying the key generation. If the replay ends early, it returns the first round not
-// yet reached.
+// EncryptionRound returns the number of a propagation's first score round. In protocol 6, finding
+// that round requires replaying the key generation. If the replay ends early, the result is the
+// first round not yet reached.
 func (s *Description) EncryptionRound(ctx context.Context, log bus.Log) (int, error) {
 	if !s.Propagate.OwnKey() || s.CheckRoster() != nil {
-		// A session with a different roster cannot be replayed. If it uses protocol 6, this result
-		// is only a lower bound.
+		// A session with a different roster cannot be replayed. In protocol 6, the length of its
+		// key generation is then unknown, so this result is a lower bound.
 		return propagate.EncryptionRound(s.Propagate), nil
 	}
 	machine, err := s.Auditor(nil)

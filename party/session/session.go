@@ -23,8 +23,8 @@ import (
 // Description holds the session parameters that members announced in the first round.
 type Description struct {
 	party.Session
-	Keygen    schema.KeygenManifest    // set for a key generation
-	Propagate schema.PropagateManifest // set for a propagation
+	Keygen    schema.KeygenManifest    // the manifest, if the session is a key generation
+	Propagate schema.PropagateManifest // the manifest, if the session is a propagation
 	Accounts  map[string]int           // number of accounts each member announced; propagations only
 	Signers   int                      // number of members whose manifest matches Roster
 	members   int                      // number of members that sent a valid manifest
@@ -73,7 +73,7 @@ func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([
 // the session does that. If no member has sent a valid manifest, the error wraps bus.ErrNone.
 func Describe(ctx context.Context, log bus.Log, session party.Session) (*Description, error) {
 	s := &Description{Session: session, Accounts: make(map[string]int)}
-	most, same := 0, make(map[string]int) // same counts the members that sent each manifest
+	most, same := 0, make(map[string]int) // the map counts how many members sent each manifest
 	for _, name := range session.Roster.Names() {
 		one, err := SignedBy(ctx, log, session, name)
 		switch {
@@ -164,8 +164,8 @@ func (s *Description) read(name string, data []byte) (err error) {
 	return err
 }
 
-// check returns an error if id, the session ID in a manifest, differs from s.ID, or if
-// validationErr is non-nil. No honest party would send such a manifest.
+// check rejects a manifest that failed validation or whose session ID is not s.ID. No honest party
+// would send such a manifest.
 func (s *Description) check(id string, validationErr error) error {
 	if id != s.ID || validationErr != nil {
 		return fmt.Errorf("%w: no valid terms for this session", schema.ErrUntrusted)
@@ -214,7 +214,8 @@ func firstBroadcast(ctx context.Context, log bus.Log, session party.Session, mem
 		return nil, err
 	}
 	if err != nil || len(event.Head.For(schema.All)) != 1 {
-		return nil, fmt.Errorf("%w: %s states no terms", bus.ErrNone, slot.Subject()) // untrusted head, or an abort
+		// The head is untrusted or does not list exactly one broadcast part, as with an abort.
+		return nil, fmt.Errorf("%w: %s states no terms", bus.ErrNone, slot.Subject())
 	}
 	slot.Part = 0
 	raw, err := log.Get(ctx, slot.Subject())

@@ -26,11 +26,11 @@ type Status struct {
 	Session  string     `json:"session"`
 	Protocol string     `json:"protocol"`
 	Members  []string   `json:"members"`
-	Settings string     `json:"settings,omitempty"` // see Description.Settings
+	Settings string     `json:"settings,omitempty"` // method and limits; see Description.Settings
 	State    State      `json:"state"`
 	EndedBy  string     `json:"ended_by,omitempty"` // the member that aborted
 	Culprit  string     `json:"culprit,omitempty"`  // the member blamed for the abort or failure, if any
-	Reason   string     `json:"reason,omitempty"`   // why the session was aborted, failed or cannot start
+	Reason   string     `json:"reason,omitempty"`   // cause of an abort, a failure or an inability to start
 	Code     string     `json:"code,omitempty"`     // abort code, such as schema.AbortDeadline
 	Round    int        `json:"round"`              // number of the current round, from 0
 	Name     string     `json:"name"`               // name of the current round
@@ -39,7 +39,7 @@ type Status struct {
 	Since    *time.Time `json:"since,omitempty"`    // when the current round began
 	Waited   float64    `json:"waited_seconds,omitzero"`
 	Deadline *time.Time `json:"deadline,omitempty"`
-	Estimate *Estimate  `json:"estimate,omitempty"` // nil unless the session is running
+	Estimate *Estimate  `json:"estimate,omitempty"` // predicted time left; nil unless the session is running
 	Rounds   []Round    `json:"rounds"`             // rounds with at least one head
 	Now      time.Time  `json:"now"`                // current time on the local clock
 
@@ -50,7 +50,7 @@ type Status struct {
 type Round struct {
 	Round   int       `json:"round"`
 	Name    string    `json:"name"`
-	Heads   []Head    `json:"heads"`             // in the order of the roster
+	Heads   []Head    `json:"heads"`             // the members' heads, in roster order
 	Awaited []string  `json:"awaited,omitempty"` // members still awaited; set only for a round in progress
 	Absent  []string  `json:"absent,omitempty"`  // members without a head, or with one that came too late
 	Parts   int       `json:"parts"`
@@ -61,7 +61,7 @@ type Round struct {
 	Took    float64   `json:"took_seconds"`   // seconds between the previous round's last head and Last
 
 	plan     party.Plan
-	excluded []string // members in Absent that the session is currently continuing without
+	excluded []string // members in Absent that are currently excluded from the session
 }
 
 // Head is one member's head in a round.
@@ -115,7 +115,7 @@ func (t *Tracker) Status(now time.Time) Status {
 	switch {
 	case t.plan.Final:
 		s.State = Ended
-	// An abort accompanied by a party.Blame error is reported as Failed instead.
+	// If the error also wraps a party.Blame, the next case reports the session as Failed.
 	case errors.As(t.failure, &aborted) && party.VerdictOf(t.failure) == party.VerdictAborted:
 		s.State = Aborted
 		s.EndedBy = aborted.By

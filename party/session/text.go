@@ -62,7 +62,7 @@ type group struct {
 const failedAttempt = "failed attempt"
 
 // groups merges consecutive completed rounds of the same kind, such as score rounds or failed
-// attempts. If all is set, each round forms its own group.
+// attempts. A round with absent members starts a new group. If all is set, every round does.
 func (s Status) groups(all bool) []group {
 	var groups []group
 	attempt, failed := 0, len(s.failedAttempts())
@@ -113,8 +113,8 @@ func (g group) cells(describe bool) []string {
 	return []string{number, name, human.Size(bytes), human.Duration(took), human.Duration(spread), first.senders()}
 }
 
-// senders returns the table's "sent by" cell for r. It says which members sent a head, and which
-// aborted or are awaited, missing or excluded.
+// senders returns the table's "sent by" cell for r. It groups the members by status: sent, aborted,
+// awaited, missing or excluded.
 func (r Round) senders() string {
 	var sent, ended, aborted, parts []string
 	for _, h := range r.Heads {
@@ -188,8 +188,8 @@ func (s Status) Sentences() []string {
 	return append(list, s.Estimate.Note)
 }
 
-// afterDeadline returns a sentence that says how long ago the deadline passed and ends with the
-// given consequence. It returns nil if no deadline has passed.
+// afterDeadline returns the sentence "The deadline passed <duration> ago: <consequence>." It
+// returns nil if no deadline has passed.
 func (s Status) afterDeadline(consequence string) []string {
 	if s.Deadline == nil || !s.Now.After(*s.Deadline) {
 		return nil
@@ -231,7 +231,7 @@ func (t *Tracker) describe(e node.Event) string {
 	}
 	text += fmt.Sprintf(" sent %s, %s", human.Count(e.Parts, "part"), human.Size(e.Bytes))
 	switch {
-	case e.Round == t.number && slices.Contains(t.awaited, e.Party): // still awaited, so its vote is needed
+	case e.Round == t.number && slices.Contains(t.awaited, e.Party): // the sender has yet to vote
 		text += "; now the members vote to complete the round"
 	case e.Round == t.number && len(t.awaited) > 0:
 		text += "; waiting for " + human.List(t.awaited)

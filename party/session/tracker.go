@@ -59,12 +59,12 @@ func (t *Tracker) Failure() error { return t.failure }
 type trackedRound struct {
 	number int
 	name   string
-	plan   party.Plan   // zero until the session reaches this round
-	heads  []node.Event // in the order of the log
+	plan   party.Plan   // the round's plan; zero until the session reaches this round
+	heads  []node.Event // the received heads, in log order
 }
 
-// Run replays the session until it or the log ends. An error that ended the session is available
-// from [Tracker.Failure]; any other error is returned.
+// Run replays the session, stopping at the end of the session or of the log. An error that ended
+// the session is available from [Tracker.Failure]; any other error is returned.
 func (t *Tracker) Run(ctx context.Context, logger zerolog.Logger) error {
 	_, err := node.Run(ctx, node.Config{
 		Log: t.log, Roster: t.session.Roster, Machine: t.machine, Logger: logger, Observe: t.observe,
@@ -128,9 +128,9 @@ func (t *Tracker) observe(e node.Event) {
 	}
 }
 
-// announce clears t.pending, first passing its description to onHead if the tracker has caught up
-// with the log. A head is not announced on arrival, because its effect on the round is not yet
-// known.
+// announce reports t.pending to onHead if the tracker has caught up with the log. In either case,
+// it clears t.pending. Heads are reported with this delay because their effect on the round is
+// unknown when they arrive.
 func (t *Tracker) announce() {
 	if t.pending != nil && t.caughtUp && t.onHead != nil {
 		t.onHead(t.describe(*t.pending))

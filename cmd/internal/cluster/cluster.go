@@ -27,7 +27,7 @@ type Config struct {
 	Banks       []string // names of the members, at least three
 	ServerCount int      // 1 or 3; three servers tolerate one failure
 	Quota       float64  // GB that each member may write; 0 selects the default
-	Network     Network  // if nil, all connections are direct
+	Network     Network  // optional proxy; if nil, all connections are direct
 }
 
 // Network proxies the connections from banks to servers, and between servers.

@@ -15,8 +15,8 @@ func (c *Cluster) Home(name string, parts ...string) string {
 	return c.Path(append([]string{"identities", name}, parts...)...)
 }
 
-// Invite creates an invitation and runs "riskprop join" for every bank. The session and codes
-// arguments are the contents of the session file and the bank codes file.
+// Invite creates an invitation and runs "riskprop join" for every bank. session is the text of the
+// session file, and codes is the text of the file of bank codes.
 func (c *Cluster) Invite(ctx context.Context, session, codes string) error {
 	sessionFile, codesFile := c.Home(operator, "session.yaml"), c.Home(operator, "codes.yaml")
 	err := errors.Join(os.WriteFile(sessionFile, []byte(session), 0o600), os.WriteFile(codesFile, []byte(codes), 0o600))

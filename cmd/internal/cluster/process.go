@@ -20,11 +20,11 @@ import (
 type Process struct {
 	Path  string       // path of the executable
 	Args  []string     // arguments, starting with the program name
-	Env   []string     // added to the inherited environment
+	Env   []string     // variables to add to the inherited environment
 	Dir   string       // working directory; created before each run and removed afterwards
 	Log   string       // file to which all output is appended
-	Line  func(string) // called with every line of output; may be nil
-	Ended func(error)  // called when the program fails to start, or exits other than through Kill or Stop
+	Line  func(string) // called with each line of output until one exceeds 64 KiB; may be nil
+	Ended func(error)  // called when the program exits or fails to start, unless Kill or Stop ended it
 
 	mu      sync.Mutex // held while starting, killing or freezing the program
 	run     *run       // most recent run; nil before the first start
@@ -35,7 +35,7 @@ type Process struct {
 type run struct {
 	cmd        *exec.Cmd
 	start, end time.Time
-	claimed    atomic.Bool   // set by Kill and by monitor; the run counts as killed if Kill sets it first
+	claimed    atomic.Bool   // whether Kill or monitor has handled the exit; if Kill was first, the run was killed
 	done       chan struct{} // closed once the program has exited and all output is handled
 	succeeded  bool          // exited with status 0 and was not killed
 }

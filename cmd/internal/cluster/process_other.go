@@ -5,5 +5,5 @@ package cluster
 import "syscall"
 
 // attributes gives the child its own process group, so Ctrl-C reaches only the parent, which then
-// stops it. Unlike on Linux, the child survives if the parent is killed.
+// stops the child. Unlike on Linux, the child survives if the parent is killed.
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

@@ -3,7 +3,7 @@ package cluster
 import "syscall"
 
 // attributes gives the child its own process group, so Ctrl-C reaches only the parent, which then
-// stops it.
+// stops the child.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }

@@ -19,12 +19,12 @@ type SessionConfig struct {
 	KeySession          string // ID of the key generation whose key to use; ignored if AlertShare > 0
 	Periods, Iterations int
 	Delta               string
-	// AlertShare is the largest fraction of its accounts for which a bank gets scores. If it is
+	// AlertShare is the maximum fraction of a bank's accounts whose scores are released. If it is
 	// positive, the session is a propagation that generates its own key of KeyBits bits (session
 	// file version 3).
 	AlertShare float64
 
-	// Line is called with every line that a party prints. Calls for different parties may be
+	// Line receives the parties' output; see [Process.Line]. Calls for different parties may be
 	// concurrent.
 	Line func(bank, line string)
 	// Retry reports whether to restart a party that failed with err. If Retry is nil, failed
@@ -43,7 +43,7 @@ const retryPause = 300 * time.Millisecond
 //	scores/BANK/SESSION/  result of a propagation
 type Session struct {
 	SessionConfig
-	Parties map[string]*Process // by bank
+	Parties map[string]*Process // each bank's process, by bank name
 
 	cluster *Cluster
 	ends    chan error // receives each party's final result, after any retries

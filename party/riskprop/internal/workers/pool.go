@@ -195,7 +195,7 @@ func (p *Pool) run(data []byte) *modular.Vector {
 			}
 			p.locked(func() { p.stats.Local++ })
 			return results
-		case <-time.After(heartbeat): // a worker may have joined
+		case <-time.After(heartbeat): // check again whether a worker is available
 		}
 	}
 }
@@ -213,8 +213,8 @@ func (p *Pool) available() (nc *conn) {
 	return nc
 }
 
-// recordFailure records a failed attempt, and switches to local computation if no worker appears
-// usable.
+// recordFailure records a failed attempt at a job, and switches to local computation if no worker
+// appears usable. failures counts the job's failed attempts so far.
 func (p *Pool) recordFailure(err error, failures int) {
 	p.Logger.Debug().Err(err).Int("failures", failures).Msg("retrying job")
 	warn := false

@@ -148,8 +148,8 @@ func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 	}
 }
 
-// reply sends the replies to one job. It is needed because a [micro.Request] must not be used after
-// its handler returns.
+// reply holds what a worker needs to respond to one job. It replaces the [micro.Request], which
+// must not be used after its handler returns.
 type reply struct {
 	nc       *conn
 	to, name string

@@ -122,7 +122,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	} else {
 		text = report.Summary()
 	}
-	if u.Live() { // reword the verdict only on a terminal, since scripts match the piped text
+	if u.Live() { // reword the verdict only on a terminal, since scripts rely on the original wording
 		_, details, _ := strings.Cut(text, "\n\n")
 		text = report.Conclusion() + "\n" + details
 	}

@@ -105,8 +105,8 @@ type verdictLine struct {
 	Warnings []string `json:"warnings"`
 }
 
-// view returns the view that the flags select. The view writes directly to u with --follow or
-// --json, and otherwise to the buffer held.
+// view returns the view that the flags select. With --follow or --json, the view writes directly to
+// u. Otherwise it writes to the given buffer.
 func (o ReplayOptions) view(u *ui.UI, held *rounds.Buffer) rounds.View {
 	var out rounds.Printer = held
 	if o.Follow {
@@ -129,7 +129,7 @@ func refuseFolders(files []string) error {
 		if info, err := os.Stat(file); err != nil || !info.IsDir() {
 			continue
 		}
-		party := filepath.Join(file, "auditor") // the demo's trial setup keeps the auditor's files here
+		party := filepath.Join(file, "auditor") // a folder created by the demo keeps the auditor's files here
 		if _, err := os.Stat(party); err != nil {
 			party = file
 		}

@@ -42,7 +42,7 @@ func (f *oneFile) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Validate returns an error if there is nothing to read.
+// Validate requires either --config, or both --evidence and --consortium.
 func (o *ListOptions) Validate() error {
 	if o.Config == "" && (len(o.Evidence) == 0 || o.Consortium == "") {
 		return errors.New("nothing to list: pass --config, or both --evidence FOLDER and --consortium INVITATION")

@@ -130,7 +130,7 @@ func state(s party.State) string {
 	add("heads of %s", s.Heads)
 	add("votes of %s", s.Votes)
 	if len(s.Waiting) > 0 && slices.Contains(s.Heads, s.Waiting[0]) {
-		add("waiting for more from %s", s.Waiting) // the member's head has arrived; a vote or part is pending
+		add("waiting for more from %s", s.Waiting) // an awaited member's head has arrived, but not its vote or part
 	} else {
 		add("waiting for %s", s.Waiting)
 	}
