@@ -108,7 +108,7 @@ type report struct {
 	Banks    []*facts                    `json:"banks"` // banks whose files were read successfully
 	Matching map[string][]analysis.Match `json:"matching,omitempty"`
 	Problems int                         `json:"problems"`
-	Messages []string                    `json:"messages,omitempty"` // problem descriptions, limited per file
+	Messages []string                    `json:"messages,omitempty"` // descriptions of the first problems in each file
 }
 
 // add records and prints err, which is either a single problem or a file's [ledger.Problems].
@@ -147,7 +147,7 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 type terms struct {
 	schema.PropagateManifest
 	fromFile bool           // whether a session file was given; if not, Periods comes from the data
-	session  config.Session // zero if no session file was given
+	session  config.Session // parsed session file, or zero if none was given
 	members  []string       // the banks that take part, sorted
 	accounts map[string]int // number of accounts of each bank whose data were read
 	hubLimit uint32         // hub_limit setting in the --config file, or 0
@@ -156,7 +156,7 @@ type terms struct {
 // keyBits returns the key size stated by a version 3 session, or else the default.
 func (t terms) keyBits() int { return cmp.Or(int(t.KeyBits), config.DefaultKeyBits) }
 
-// source returns the user-facing term for an account whose score flows into another account.
+// source returns the word that messages use for an account that passes its score to another.
 func (t terms) source() string {
 	if t.Neighbourhood {
 		return "counterparty"
@@ -205,16 +205,16 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 			return nil, nil, err
 		}
 		banks = append(banks, bank{name: name, folder: filepath.Dir(path)})
-		if len(found) > 1 { // a single folder does not identify the other participants
+		if len(found) > 1 { // with a single folder, the participants come from --with or the transactions
 			members = append(members, name)
 		}
 	}
 	return banks, members, nil
 }
 
-// banksFromConfig returns the bank that the --config file describes, and members with the
-// consortium's member names appended. It also sets t.hubLimit and, if t.Threshold is 0, copies the
-// threshold from the consortium.
+// banksFromConfig returns the bank that the --config file describes. Its second result is members
+// plus the names from the consortium file. It also sets t.hubLimit and, if t.Threshold is 0, copies
+// the threshold from the consortium.
 func (o Options) banksFromConfig(members []string, t *terms) ([]bank, []string, error) {
 	party, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {

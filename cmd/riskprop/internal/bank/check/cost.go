@@ -21,18 +21,18 @@ type runCost struct {
 	Guessed bool    `json:"other_accounts_guessed"`
 	Memory  int64   `json:"peak_bytes"`
 	CPU     float64 `json:"cpu_seconds"`
-	KeyRead int     `json:"key_bytes_read"` // portion of Read due to an average key generation
+	KeyRead int     `json:"key_bytes_read"` // mean bytes read for key generation; included in Read
 
-	// Bytes written, from protocol 6 on, for key generation and for the secure comparison that
-	// selects the alerts. Written includes Key and Comparison.
-	Key        int `json:"key_bytes,omitempty"`     // mean for key generation
-	KeyHigh    int `json:"key_bytes_p99,omitempty"` // 99th percentile for key generation
+	// These fields are set from protocol 6 on. Written includes Key and Comparison.
+	Key     int `json:"key_bytes,omitempty"`     // mean bytes written for key generation
+	KeyHigh int `json:"key_bytes_p99,omitempty"` // 99th percentile of the bytes written for key generation
+	// Comparison counts the bytes written for the secure comparison that selects the alerts.
 	Comparison int `json:"comparison_bytes,omitempty"`
 }
 
-// accountsBefore returns the total account count of the n members that precede this bank in the
-// roster, wrapping around at its start, and whether any count was guessed. If there are fewer than
-// n other members, the missing ones are assumed to be as large as this bank.
+// accountsBefore sums the account counts of the n members that precede this bank, treating the
+// roster as circular. It also reports whether any count was guessed. If there are fewer than n
+// other members, the missing ones are assumed to be as large as this bank.
 func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
 	at := slices.Index(t.members, f.Bank)
 	unknown := make([]string, n)
@@ -48,9 +48,9 @@ func (f *facts) accountsBefore(t terms, n int) (total int, guessed bool) {
 	return total, guessed
 }
 
-// guessAccounts estimates how many accounts the named bank has, assuming that the same fraction of
-// every bank's accounts pass scores to f.Bank. If there are too few such accounts to extrapolate
-// from, it returns f.Accounts.
+// guessAccounts estimates how many accounts the named bank has. It assumes that a bank's size is
+// proportional to the number of scores that f.Bank needs from it. If that sample is too small, it
+// returns f.Accounts.
 func (f *facts) guessAccounts(bank string) int {
 	const minSample = 10
 	if f.sources[f.Bank] < minSample || f.sources[bank] == 0 {
@@ -83,15 +83,15 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	if schema.VersionFeatures(t.Version).PlainInitial {
 		perAccount += 8 - ciphertext
 	}
-	// These bytes are both written and read. A bank receives as many tags (which the banks use to
-	// match their payments) as it sends, and reads back its broadcasts and its messages to itself.
+	// These bytes are both written and read. Banks exchange equal numbers of tags to match their
+	// payments. Each bank also reads back its broadcasts and its messages to itself.
 	both := tags*shared + f.Accounts*perAccount + packed(f.Accounts)*(ciphertext+2*residue)
-	// Count the other values modulo N that are exchanged to decrypt the scores: the partial
-	// decryptions, and the values that the other banks submit for decryption.
+	// Count the remaining traffic for decrypting the scores, in values modulo N. It consists of
+	// partial decryptions and the values that other banks submit for decryption.
 	written := threshold * packed(others) / (banks - 1)
 	read := threshold*packed(f.Accounts+others) + packed(others)
-	// With alert_share, each bank that helps to decrypt another bank's scores first masks them. It
-	// broadcasts one half of each encrypted mask, and sends the other half to the scores' owner.
+	// With alert_share, each bank that helps to decrypt another bank's scores first masks them. An
+	// encrypted mask has two halves: one is broadcast, and the other is sent to the scores' owner.
 	if t.AlertShare > 0 {
 		helped, _ := f.accountsBefore(t, threshold)
 		written = 3 * packed(helped)
@@ -136,7 +136,7 @@ func (f *facts) milliseconds(t terms, s cost.Speed) float64 {
 	if !t.Neighbourhood {
 		return accounts*(s.Account+steps*s.Update) + float64(t.Iterations()*f.Edges)*s.Edge
 	}
-	// The last step and the decryption process only the accounts whose scores are released.
+	// Accounts whose scores are not released skip the last step and the decryption.
 	share := float64(t.Opened(f.Accounts)) / max(1, accounts)
 	return accounts*(share*s.Account+steps*s.Update) + (steps-1+share)*float64(2*f.summands)*s.Edge
 }

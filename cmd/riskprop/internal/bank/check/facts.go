@@ -15,7 +15,7 @@ type facts struct {
 	Accounts   int     `json:"accounts"`
 	Scored     int     `json:"accounts_with_score"` // accounts with a positive initial score
 	WithIncome int     `json:"accounts_with_income"`
-	Edges      int     `json:"transactions"` // count after aggregating by payer, payee and period
+	Edges      int     `json:"transactions"` // number of edges (payments summed by payer, payee and period)
 	Periods    int     `json:"periods"`
 	Own        float64 `json:"income_own_funds"`
 	Inside     float64 `json:"income_own_bank"`
@@ -125,7 +125,7 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 	}
 	all := l.Unmatched()
 	f.sources = make(map[string]int)
-	seen := make([]int, l.Endpoints()) // per account: 1 + the last period in which its score was needed
+	seen := make([]int, l.Endpoints()) // seen[a] is p+1 once account a has been counted in period p
 	for period := range l.Periods() {
 		sent := make(map[sending]bool)
 		first, end := l.Period(period)
@@ -148,9 +148,9 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 	}
 }
 
-// countPayers fills in f.Opened, f.Payers and f.Withheld. It groups the accounts whose scores are
-// released by their number of payers at other banks, and counts how many scores would be withheld
-// at several values of min_sources. With the neighbourhood method, payees count as payers too.
+// countPayers fills in f.Opened, f.Payers and f.Withheld. For each account whose score is released,
+// it counts the payers at other banks. It also counts how many scores would be withheld at several
+// values of min_sources. With the neighbourhood method, payees count as payers too.
 func (f *facts) countPayers(l *ledger.Ledger, t terms) {
 	var opened []int
 	if t.OpenShare > 0 {

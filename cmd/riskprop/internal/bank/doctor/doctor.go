@@ -66,7 +66,7 @@ type finding struct {
 // Report is the JSON object that [Options.Run] writes.
 type Report struct {
 	Name     string      `json:"name"`
-	Role     config.Role `json:"role"` // empty if the identity could not be read
+	Role     config.Role `json:"role"` // party's role; empty if the identity could not be read
 	Findings []finding   `json:"findings"`
 	Failed   int         `json:"failed"`
 	Warnings int         `json:"warnings"`
@@ -77,8 +77,7 @@ type Report struct {
 	Thresholds  []config.MonthlyThreshold `json:"thresholds,omitempty"`
 }
 
-// checker runs the checks for one party. The fields in the second group are zero until a check has
-// loaded them successfully.
+// checker runs the checks for one party.
 type checker struct {
 	Report
 	ui      *ui.UI
@@ -89,10 +88,11 @@ type checker struct {
 	timeout time.Duration
 	free    func(path string) (int64, error) // returns the free bytes on the disk holding path
 
+	// Each of these fields is zero until a check has loaded it successfully.
 	party       *config.Party
 	consortium  *config.Consortium
 	roster      *schema.Roster
-	id          *config.Identity // set only if the consortium lists this identity's keys
+	id          *config.Identity // party's identity; nil unless the consortium lists its keys
 	resultsSize int64            // estimated bytes for one run's results; 0 if unknown
 }
 
@@ -203,7 +203,7 @@ func (c *checker) report(check, remedy string, err error) {
 // clock.
 func (c *checker) checkClock() {
 	now := c.now().UTC()
-	released := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // earlier times predate the first release
+	released := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // riskprop had no release before this date
 	if now.Before(released) || now.Year() > 2200 {
 		c.fail("clock", "set the system clock, preferably with NTP: certificates and deadlines depend on it",
 			"the system time is %s", now.Format(human.Time))

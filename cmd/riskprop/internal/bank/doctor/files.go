@@ -22,7 +22,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// checkConfiguration reads the party's configuration. Nothing else can be checked without it.
+// checkConfiguration reads the party's configuration, which the remaining checks need.
 func (c *checker) checkConfiguration() bool {
 	var err error
 	if c.party, err = config.Load(c.config, config.ParseParty); err != nil {
@@ -153,7 +153,7 @@ func (c *checker) checkData() {
 	c.checkCeiling(covers, len(l.Accounts))
 	if err := l.CheckMonth(covers); err != nil {
 		report := c.fail
-		if c.session == "" { // the month was only guessed from the folder's path
+		if c.session == "" { // just warn, since the month was guessed from the folder's path
 			report = c.warn
 		}
 		report("data", "replace the files, or specify the session file with --session", "%v", err)
@@ -192,8 +192,8 @@ func (c *checker) checkCeiling(month string, accounts int) {
 	}
 }
 
-// dataDir returns the data folder to check and the period it covers. Without --session, it uses the
-// latest month.
+// dataDir returns the data folder to check and the period that its data cover. Without --session,
+// it selects the latest month.
 func (c *checker) dataDir() (dir, covers string, err error) {
 	if c.session == "" {
 		dir, err = c.party.LatestDataDir()
@@ -264,7 +264,7 @@ func (c *checker) checkKeys(ctx context.Context) {
 	c.checkPrivate("keys", c.party.Keys)
 	shares, err := filepath.Glob(c.party.ShareFile("*"))
 	if err != nil || c.roster == nil {
-		return // the path is an invalid glob, or the missing consortium was already reported
+		return // the shares cannot be checked; a missing consortium was already reported
 	}
 	for _, path := range shares {
 		c.checkShare(ctx, path)

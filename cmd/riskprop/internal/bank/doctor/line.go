@@ -17,9 +17,11 @@ import (
 )
 
 const (
-	latestHeads = 64      // number of recent heads that checkLatest examines
-	minProgress = 8 << 10 // bytes received that count as progress; exceeds heartbeat and retry traffic
-	slowLine    = 0.5     // upload rate in Mbit/s below which checkLine warns
+	latestHeads = 64 // number of recent heads that checkLatest examines
+	// minProgress is how many bytes must arrive to count as progress. Heartbeats and retries alone
+	// stay below it.
+	minProgress = 8 << 10
+	slowLine    = 0.5 // upload rate in Mbit/s below which checkLine warns
 
 	findDamage = "ask the operator to run riskprop log check, which identifies the damaged server and how to repair it"
 )
@@ -80,7 +82,7 @@ func (l *watchedLog) Tail(ctx context.Context, after uint64, filter string,
 	defer running.Wait()
 	defer cancel(nil)
 	running.Go(func() { cancel(l.waitForStall(ctx)) })
-	limit := 8 * l.idle // timeout for when data keeps arriving but contains no new head
+	limit := 8 * l.idle // maximum wait for a new head, even if data keeps arriving
 	headTimer := time.AfterFunc(limit, func() {
 		cancel(fmt.Errorf("the server has sent only duplicate heads for %v", limit))
 	})
@@ -139,9 +141,9 @@ func (c *checker) checkLine(ctx context.Context, l *watchedLog) {
 	}
 }
 
-// checkLatest looks for damaged records, which a server reports as missing. It fetches the latest
-// heads from their senders' streams, along with the parts that those heads list for this party, and
-// stops after l.timeout.
+// checkLatest looks for damaged records, which a server reports as missing. It fetches each recent
+// head from its sender's stream, and then the parts that the head lists for this party. It stops
+// after l.timeout.
 //
 // In a key generation, and from protocol 6 on, a sender may publish a broadcast later than the head
 // that lists it. In such sessions, broadcasts are checked only once a later round has begun.

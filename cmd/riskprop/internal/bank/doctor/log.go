@@ -30,11 +30,11 @@ type logCheck struct {
 	members       []string        // members that must have streams on this log
 	before, after time.Time       // local times before writing the probe and after reading it back
 	probe         bus.Record      // the probe as read back from the log
-	peers         map[string]peer // other members' setups, by name, from the latest head each wrote in round 0
+	peers         map[string]peer // last known setup of each other member, keyed by name
 	latest        []bus.Record    // most recent heads on the log
 }
 
-// peer describes another member's setup, as inferred from one of its heads.
+// peer describes another member's setup, as inferred from its latest round 0 head.
 type peer struct {
 	at       time.Time
 	software string // self-reported riskprop version
@@ -162,7 +162,8 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 		for i, slot := range []schema.Slot{head, part} {
 			if _, err := l.log.Get(ctx, slot.Subject()); !errors.Is(err, bus.ErrNone) {
 				cause := fmt.Sprint(err)
-				// Shorten jet's message, which would duplicate the finding and the remedy.
+				// Shorten the error from package jet, which would repeat the finding and the
+				// remedy.
 				if strings.Contains(cause, "the server is up, but") {
 					cause = "the server is up, but the stream is missing or unavailable"
 				}
@@ -218,8 +219,8 @@ func (l *logCheck) readHeads(ctx context.Context, awaitProbe bool) bool {
 // skewWarning is the clock skew above which checkSkew warns.
 const skewWarning = 2 * time.Second
 
-// observe saves record in l.probe if it is this invocation's test record, or updates l.peers if it
-// is another member's head.
+// observe handles a head from round 0. It saves this invocation's test record in l.probe, and uses
+// other members' heads to update l.peers.
 func (l *logCheck) observe(record bus.Record) {
 	slot, err := schema.ParseSubject(record.Subject)
 	if err != nil || !slices.Contains(l.roster.Names(), slot.From) {
@@ -240,8 +241,8 @@ func (l *logCheck) observe(record bus.Record) {
 	}
 }
 
-// describeMismatch returns a message if head is a test record written by doctor whose consortium
-// fingerprint differs from ours. Otherwise it returns "".
+// describeMismatch returns a message if head is a peer's test record and carries a different
+// consortium fingerprint from ours. Otherwise it returns "".
 func (l *logCheck) describeMismatch(head *schema.Head) string {
 	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
 		return ""
@@ -295,8 +296,8 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 	return true
 }
 
-// checkRead fetches the probe by subject, and checks that this copy and the one from readHeads
-// match the original.
+// checkRead checks that the log returns the test record unchanged. It compares l.data with l.probe
+// and with a copy fetched by subject.
 func (l *logCheck) checkRead(ctx context.Context) {
 	data, err := l.log.Get(ctx, l.slot.Subject())
 	if err == nil && (string(data) != string(l.data) || string(l.probe.Data) != string(l.data)) {

@@ -42,10 +42,9 @@ func (c *checker) ownLogs() []config.Log {
 	})
 }
 
-// chooseLog selects the log to check, points c.party at it and returns it. It prefers the current
-// month's log. If the bank is not a member of that log, it picks the next log that the bank will
-// use, or else the last one it used. The result's Members are the banks expected to have streams
-// there.
+// chooseLog returns the log to check, and updates c.party to use it. The first choice is the
+// current month's log. If the bank is not a member there, the choice is the bank's next log, or
+// else its last one. The result's Members are the banks expected to have streams on that log.
 func (c *checker) chooseLog() config.Log {
 	logs := c.ownLogs()
 	if len(logs) == 0 {
@@ -75,8 +74,8 @@ func (c *checker) isPending(ctx context.Context, handle *jet.Log, log config.Log
 	return true
 }
 
-// checkLastMonth checks last month's log, which the monthly command uses next, unless that log was
-// already checked.
+// checkLastMonth checks last month's log, unless it was already checked. The next monthly run needs
+// that log.
 func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
 	last, _ := c.months()
 	name, invited := c.party.LogOf(last), c.consortium.Invited(last)

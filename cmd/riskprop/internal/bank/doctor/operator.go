@@ -75,8 +75,9 @@ func (c *checker) checkLimits(ctx context.Context, connection *jet.Conn, plan []
 	}
 }
 
-// checkLive checks the streams of a log that exists or should exist. If the log's state is
-// [logspec.Finished], its stored records are not verified here; riskprop log check does that.
+// checkLive checks the streams of a log that exists or should exist. If the log expects no more
+// runs ([logspec.Finished]), checkLive does not verify the stored records; riskprop log check does
+// that.
 func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned logspec.Log) {
 	log := planned.LogConfig
 	states, err := jet.Check(ctx, connection, log)
@@ -123,7 +124,7 @@ func (c *checker) checkFinished(log logspec.Log, states []jet.StreamState) {
 	c.checkReplicas(states)
 }
 
-// checkStores looks for damaged replicas, for a limited time.
+// checkStores looks for damaged replicas. It stops after three times c.timeout.
 func (c *checker) checkStores(ctx context.Context, connection *jet.Conn, log jet.LogConfig, states []jet.StreamState) {
 	ctx, cancel := context.WithTimeout(ctx, 3*c.timeout)
 	defer cancel()

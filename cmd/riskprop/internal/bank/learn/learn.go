@@ -70,7 +70,8 @@ func (o Options) Trains() bool { return o.learns() && o.Model == "" }
 // frequency of garbage collection.
 const largeFile = 50 << 20
 
-// Run executes the learn command. It writes either all requested files or none.
+// Run executes the learn command. If one of the requested files cannot be written, it removes the
+// others.
 func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	bank := string(o.Bank)
 	if bank == "" {
@@ -177,8 +178,8 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 		}
 	}
 	pipeline := j.pipeline()
-	// Train even if --save-experience is the only output, since poor model quality shows the user
-	// that the reports do not match the data.
+	// Train even if --save-experience is the only output. A poor model warns the user that the
+	// reported accounts do not match the data.
 	s, err := pipeline.Run(ctx, j.history)
 	if err != nil {
 		return nil, err
@@ -258,7 +259,7 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	return append(files, disk.File{Path: j.path(config.AccountsFile), Data: accounts}), nil
 }
 
-// copyOf returns a function that writes the content of a file.
+// copyOf returns a function that copies the content of f to a writer.
 func copyOf(f ledger.Input) func(io.Writer) error {
 	return func(to io.Writer) error {
 		_, content := f.Open()
