@@ -69,7 +69,8 @@ func Main() {
 // may have meant 1500.
 var ambiguousAmount = regexp.MustCompile(`--(min-amount|min-turnover|quota)[ =][1-9]\d{0,2}\.\d{3}\b`)
 
-// Run executes the command line args until it finishes or ctx is done, and returns the exit status.
+// Run executes the command given by args and returns its exit status. Cancelling ctx stops the
+// command.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -116,8 +117,8 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	deletes := line.Forget.Yes
 	incremental := deletes || command.Selected().Name == "monthly"
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
-		// A reader such as head(1) may close the pipe early. Do not report that for commands whose
-		// result is their printed output, unless they were also deleting data.
+		// A reader such as head(1) may close the pipe early. Suppress the resulting error message
+		// if the command's result is its printed output and the command deletes no data.
 		if deletes || !outputIsAnswer || !stoppedByReader(ctx, err) {
 			u.Error(explainInterruption(ctx, adviseConfig(err), incremental))
 		}

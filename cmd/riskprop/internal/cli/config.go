@@ -20,8 +20,8 @@ import (
 // command ignores the variable, because its --config names a NATS configuration file.
 const configVariable = "RISKPROP_CONFIG"
 
-// defaultConfig is the configuration file that "riskprop init" writes. It is looked up in the
-// current folder if configVariable is unset.
+// defaultConfig is the name of the configuration file that "riskprop init" writes. If
+// $RISKPROP_CONFIG is unset, commands look for this file in the current folder.
 const defaultConfig = "config.yaml"
 
 // extendConfigFlags makes --config accept a folder as well as a file, in every command except
@@ -100,10 +100,11 @@ func impliedConfig(c *kong.Context) string {
 	return file
 }
 
-// impliedSession returns the default for --session, which is read from the configuration. It
-// returns "" if the command has no such default, or if --month or evidence files are given. An
-// unreadable configuration is an error here only if the command requires a session; other commands
-// report the failure themselves.
+// impliedSession reads the default for --session from the configuration. It returns "" if the
+// command has no such default, or if --month or evidence files are given.
+//
+// If the configuration cannot be read, impliedSession returns an error for commands that require a
+// session. Other commands report the failure themselves.
 func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
@@ -136,8 +137,8 @@ type configError struct{ error }
 
 const addConfig = "add -c FOLDER, with the folder that riskprop init created"
 
-// adviseConfig appends a remedy to an error about a missing config.yaml or consortium.yaml, unless
-// it already ends with one.
+// adviseConfig appends a remedy to an error about a missing config.yaml or consortium.yaml. An
+// error that already ends with advice is returned unchanged.
 func adviseConfig(err error) error {
 	failed, ok := errors.AsType[*fs.PathError](err)
 	if !ok || !errors.Is(failed, fs.ErrNotExist) || !strings.HasSuffix(err.Error(), failed.Error()) {

@@ -60,7 +60,8 @@ func (l *commandLine) ignoredFlags() []ignoredFlags {
 	}
 }
 
-// warnOfIgnoredFlags warns of each flag on the command line that has no effect.
+// warnOfIgnoredFlags warns of flags on the command line that have no effect according to
+// line.ignoredFlags.
 func warnOfIgnoredFlags(u *ui.UI, c *kong.Context, line *commandLine) {
 	for _, ignored := range line.ignoredFlags() {
 		if !ignored.active || ignored.command != c.Selected().Path() {

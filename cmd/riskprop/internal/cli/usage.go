@@ -15,7 +15,7 @@ import (
 	"riskprop/party/human"
 )
 
-// shortFlags maps flag names to the short forms used by all commands.
+// shortFlags maps flag names to their short forms, which are shared across commands.
 var shortFlags = map[string]rune{"config": 'c', "out": 'o'}
 
 func addShortFlags(k *kong.Kong) error {

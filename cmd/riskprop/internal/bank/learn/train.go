@@ -29,13 +29,13 @@ type job struct {
 	stored     *learn.Model
 	experience []*learn.Experience
 	history    *learn.History
-	// heldBack counts the accounts with each label that training ignores. Each count is from the
-	// latest month in which the label occurs.
+	// heldBack maps each label that training ignores to its number of accounts. Each count is from
+	// the latest month in which the label occurs.
 	heldBack map[string]int
 
 	// These fields describe the --data folder.
 	input    ledger.Files
-	labelled bool // the folder has labels
+	labelled bool // whether the --data folder has labels
 	features *learn.Features
 }
 
@@ -92,9 +92,9 @@ func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 	return err
 }
 
-// warnOfWithdrawals warns when the labels in dir clear an account that was reported in an earlier
-// folder, which withdraws the report. It updates reportedIn, which maps each reported account to
-// the folder containing its report.
+// warnOfWithdrawals warns when the labels in dir withdraw an earlier folder's report by clearing
+// the account. It updates reportedIn, which maps each reported account to the folder containing its
+// report.
 func (j *job) warnOfWithdrawals(dir flags.Folder, labels ledger.Labels, reportedIn map[string]flags.Folder) {
 	for _, id := range slices.Sorted(maps.Keys(reportedIn)) {
 		if labels.Outcomes[id] == ledger.Cleared && labels.Reports[id] == nil {
@@ -117,7 +117,7 @@ func labelsIn(dir flags.Folder) string { return config.LabelsOf(string(dir)).Pat
 // readLabels loads the labels in dir, if any, into m.
 func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month) error {
 	journal, err := config.LabelsOf(string(dir)).Load()
-	j.labelled = journal != nil // the final value describes --data, which is read last
+	j.labelled = journal != nil // --data is read last, so it overwrites the value set for earlier folders
 	if err != nil || journal == nil {
 		return err
 	}
@@ -127,8 +127,8 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 			_, own := m.Ledger.Index(id)
 			return own || !readAgain || !reports[0].Dated()
 		}
-		// There can be millions of cleared accounts, so keep one only if it was labelled or
-		// reported in an earlier month.
+		// There can be millions of cleared accounts. Skip those that had no label or report in an
+		// earlier month.
 		return status.Meaning != ledger.Cleared || slices.ContainsFunc(earlier, func(e learn.Month) bool {
 			return e.Labels.ByID[id] != "" || e.Labels.Reports[id] != nil
 		})
@@ -151,7 +151,7 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 		m.Dates = m.Labels.Dates
 		return journal.DateErr()
 	}
-	// For compatibility, ignore the date column when only flags from release 0.2.0 are used.
+	// Without any of the flags above, ignore the date column for compatibility with release 0.2.0.
 	if len(m.Labels.Dates) > 0 {
 		j.Warn("the dates in %s are ignored, so training includes reports from other months: "+
 			"add the earlier months with --history", journal.Name)

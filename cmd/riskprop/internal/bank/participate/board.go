@@ -24,7 +24,7 @@ type board struct {
 
 	mu     sync.Mutex
 	months map[string]monthMetrics
-	labels *riskprop.LabelState // nil until the bank's labels have been read
+	labels *riskprop.LabelState // problems in the bank's labels; nil until the labels have been read
 	warned bool
 }
 
@@ -32,10 +32,10 @@ type monthMetrics struct {
 	state           string
 	since, deadline time.Time
 	startBy         time.Time // when the month may proceed without absent banks; zero if never
-	// view is the month's status as last read from the log, or nil. After a run ends, it is kept
-	// only if it shows that the bank gets no result.
+	// view is the month's status as last read from the log, or nil. It is cleared when a run ends,
+	// unless the status shows that the bank gets no result.
 	view    *month.View
-	session *metrics // nil unless the month is running
+	session *metrics // metrics of the running session, or nil
 }
 
 func newBoard(party, folder string, warn func(error)) *board {
@@ -74,7 +74,8 @@ func (b *board) setLabels(state riskprop.LabelState) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.labels = &state
-	if len(b.months) > 0 { // no month is recorded if --accept fails, so the metrics file stays unchanged
+	// A failed --accept records no month, and must leave the existing metrics file unchanged.
+	if len(b.months) > 0 {
 		b.write()
 	}
 }

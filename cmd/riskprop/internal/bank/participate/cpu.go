@@ -8,8 +8,8 @@ import (
 )
 
 // cpuHook adds cpu_seconds, the process's CPU time since the session began, to the log line of each
-// completed round. It omits the field before the session begins, while the party replays a key
-// generation to recover its key share.
+// completed round. Before the session, the party may replay a key generation to recover its key
+// share. The field is omitted for those rounds.
 type cpuHook struct{ before *float64 }
 
 // start records the CPU time at the start of the session. Later calls do nothing.

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// A large party's heap consists mostly of edges, tags and ciphertexts, which are long-lived and
-// pointer-free. Frequent garbage collection is therefore cheap, and nearly halves memory use. On a
-// small heap it would be expensive and save little.
+// Garbage collector settings. A large party's heap consists mostly of edges, edge tags and
+// ciphertexts, which are long-lived and pointer-free. Frequent collections are therefore cheap, and
+// nearly halve memory use. On a small heap they would be expensive and save little.
 const (
 	targetHeap                 = 80 << 20 // target heap size in bytes, subject to the bounds below
 	minGCPercent, maxGCPercent = 10, 200  // bounds on GOGC

@@ -36,14 +36,14 @@ type metrics struct {
 
 	now       func() time.Time
 	self      string
-	connected func() bool // reports whether the log is reachable; nil means always
+	connected func() bool // reports whether the log is reachable; if nil, the log is assumed reachable
 	preparing atomic.Bool // true while the party loads its data, before it tries to connect
 	deadline  time.Time   // session deadline, or zero if none
 
 	mu           sync.Mutex
 	state        health
 	waitingSince time.Time                // when the wait for this round's heads began; zero until then
-	counted      map[string]time.Duration // wait time in this round that was already added to waited, by peer
+	counted      map[string]time.Duration // each peer's contribution to the waited metric in this round
 	heard        map[string]bool          // peers whose head for the current round has arrived
 }
 
@@ -195,8 +195,8 @@ func (m *metrics) countHead(e node.Event) {
 	}
 }
 
-// countWait adds to m.waited the time spent waiting for each of peers in this round, less the time
-// that earlier calls added.
+// countWait updates m.waited with the time spent waiting for the given peers in this round.
+// Repeated calls do not count the same time twice.
 func (m *metrics) countWait(peers ...string) {
 	if m.waitingSince.IsZero() {
 		return

@@ -108,8 +108,7 @@ func (c *monthlyInvocation) pendingMonths(first *riskprop.Month) []string {
 	return months
 }
 
-// run processes the named month. It calls prepared once the session's data is loaded, which may
-// never happen.
+// run processes the named month. If it loads the session's data, it then calls prepared.
 func (c *monthlyInvocation) run(ctx context.Context, name string, prepared func()) monthResult {
 	m, err := riskprop.LoadMonth(c.Config, name)
 	if err == nil {
@@ -137,7 +136,9 @@ func (c *monthlyInvocation) run(ctx context.Context, name string, prepared func(
 	}
 	outcome, err := m.Run(ctx)
 	series.ended(err)
-	if outcome.State == "done" { // adopt any heartbeat file left by a killed process, so that it is removed
+	// A killed process may have left a heartbeat file. Start the heartbeat, so that stopping it
+	// below removes the file.
+	if outcome.State == "done" {
 		startHeartbeat()
 	}
 	if outcome.Run != nil {

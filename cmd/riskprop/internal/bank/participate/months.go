@@ -17,16 +17,18 @@ type monthResult struct {
 }
 
 // Bounds on the interval at which serveMonths polls for pending months. Polling is needed because
-// the systemd timer does not start the monthly command while it is still running. The interval
-// doubles after each poll, and the maximum matches RestartSec in riskprop-monthly.service.
+// the systemd timer does not start a second monthly command while the first is running. The
+// interval doubles after each poll, and the maximum matches RestartSec in riskprop-monthly.service.
 const (
 	minPollInterval = 10 * time.Second
 	maxPollInterval = 5 * time.Minute
 )
 
-// serveMonths calls run concurrently for the months listed by pending, until none is left running.
-// Each month builds on the data of earlier ones, so it starts only after the previous call to run
-// has called prepared or returned. serveMonths returns the last result of each month, oldest first.
+// serveMonths calls run concurrently for the months listed by pending. When no call is left
+// running, it returns the last result of each month, oldest first.
+//
+// Each month builds on the data of earlier ones. serveMonths therefore waits for each call to
+// invoke its prepared callback, or to return, before starting the next.
 func serveMonths(ctx context.Context, pending func() []string,
 	run func(ctx context.Context, month string, prepared func()) monthResult,
 ) (all []monthResult) {

@@ -48,8 +48,8 @@ func (s *supervisor) startHeartbeat() {
 	s.stopHeartbeat = startHeartbeat(s.folder, s.outcome(nil), s.warn)
 }
 
-// end records how the session ended, and removes the heartbeat file. It must not be deferred: after
-// a panic, that file has to stay as the sign of a crash.
+// end records how the session ended, and removes the heartbeat file. Do not defer the call: after a
+// panic, the file must remain to indicate the crash.
 func (s *supervisor) end(result error) {
 	if err := writeEnd(s.folder, s.outcome(result), time.Now()); err != nil {
 		s.warn(err)

@@ -52,12 +52,12 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Message)
 	}
-	// If r.Previous is set, rely on the comparison with the previous month to detect a duplicated
-	// export.
+	// Raise an alarm for a duplicated export. If there is a previous month, the comparison with
+	// that month covers this case.
 	if r.Previous == "" && result.ExportedTwice {
 		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}
-	totals.Alarms = nil // the reply has the alarms, so do not repeat them as warnings below
+	totals.Alarms = nil // already in the reply; keep report from repeating them as warnings
 	return reply, report(u, r.Out, result, false)
 }

@@ -53,7 +53,7 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	case r.Scored:
 	case pooled:
 		u.Warn("all initial scores are 0, so there is no risk to propagate: %s", config.ScoresAdvice)
-	default: // zero scores are normal for one bank: a model or the other banks may supply the risk
+	default: // a single bank may have only zero scores, since a model or other banks can supply the risk
 		u.Say("All initial scores are 0, so any risk must come from other banks. To supply some, %s.",
 			config.ScoresAdvice)
 	}

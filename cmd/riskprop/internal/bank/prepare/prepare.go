@@ -99,7 +99,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	if refused, ok := errors.AsType[*convert.InputError](err); ok {
 		if o.Map != "" && formatMismatch.MatchString(fmt.Sprint(refused.Problems.First)) {
 			defer u.Note("if the data are right, correct decimal or time.layout in %s, "+
-				"or redraft it with riskprop prepare --suggest", o.Map) // deferred so that it prints after the problems
+				"or redraft it with riskprop prepare --suggest", o.Map) // deferred to print after reportProblems
 		}
 		return nil, reportProblems(u, refused.Problems)
 	}

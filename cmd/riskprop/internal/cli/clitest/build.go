@@ -16,7 +16,7 @@ func Build(t testing.TB, path string) string {
 	t.Helper()
 	var out []byte
 	var err error
-	for range 2 { // go run uses a temporary path after building, and the cached path the next time
+	for range 2 { // the first run may print a temporary path; the second prints the cached one
 		if out, err = hermetic.Go("run", "-exec", "echo", path).Output(); err != nil {
 			t.Fatalf("%s: %v", path, err)
 		}
