@@ -31,11 +31,11 @@ func (e *Exports) Rehash(month store.Month) []export.File {
 }
 
 // HashAtStart hashes exports at the start of an invocation. It rehashes the current month's export
-// if that month has been prepared. Outside a dry run, it skips this for a finished month, to keep
-// scheduled invocations cheap.
+// if that month has been prepared. To keep scheduled invocations cheap, it rehashes a finished
+// month only in a dry run.
 //
-// Earlier releases saved no hashes and identified files by modification time. Outside a dry run,
-// HashAtStart also hashes the exports that they prepared, before those times can change.
+// Earlier releases saved no hashes and identified files by modification time. Except in a dry run,
+// HashAtStart also hashes exports prepared by those releases, before the times can change.
 func (e *Exports) HashAtStart(current store.Month) {
 	months, _ := e.config.Store().Months() // read errors here resurface when a month is used
 	for _, month := range months {
@@ -50,10 +50,10 @@ func (e *Exports) HashAtStart(current store.Month) {
 	}
 }
 
-// backdate returns a copy of files in which each modification time is the one first recorded for
+// backdate returns a copy of files with each modification time reset to the time first recorded for
 // that file's content. Touching a file therefore does not change a digest of names, sizes and
-// times, and digests stored by earlier releases stay valid. Unless reread is set, only files whose
-// size or time has changed are hashed.
+// times, and digests from earlier releases stay valid. Unless reread is set, a file is hashed only
+// if its size or time has changed.
 func (e *Exports) backdate(month store.Month, files []export.File, reread bool) []export.File {
 	seen, unsaved := e.unsaved[month]
 	if !unsaved {
@@ -87,9 +87,8 @@ func (e *Exports) backdate(month store.Month, files []export.File, reread bool) 
 	return files
 }
 
-// withContent returns a copy of the record last, updated with file's size and time and the given
-// hash. Digests identify a file's content by its timestamp, so new content gets a timestamp that no
-// earlier version has.
+// withContent returns a copy of last with the given hash and with file's size and time. Digests
+// identify content by its timestamp, so new content gets a timestamp that no earlier version has.
 func withContent(last store.ExportFile, file export.File, hash string) store.ExportFile {
 	next := store.ExportFile{Size: file.Size, Time: file.ModTime.UnixNano(), Hash: hash}
 	first := next.Time

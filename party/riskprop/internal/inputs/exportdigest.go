@@ -106,8 +106,8 @@ func listingDigest(mapping *config.Map, files []export.File) string {
 }
 
 // withMarkers lists the export in dir as release 0.3.0 did, including marker files such as
-// _SUCCESS. It returns nil if the listing omits any of the data files in tables, since a digest of
-// the listing would miss changes to that file.
+// _SUCCESS. If a data file in tables is missing from the listing, it returns nil, because the
+// listing's digest would not cover that file.
 func withMarkers(dir string, tables []export.File) (files []export.File) {
 	root := os.DirFS(dir)
 	missed := make(map[string]bool)
@@ -130,8 +130,8 @@ func withMarkers(dir string, tables []export.File) (files []export.File) {
 }
 
 // contentDigest returns the digest of month's export files, excluding the mapping, and reports
-// whether the data in dataDir were prepared from them. Release 0.3.0 did not record this digest;
-// for its records, same is true if no file is newer than the data.
+// whether the data in dataDir were prepared from them. Records from release 0.3.0 have no such
+// digest. In that case, same is true if no file is newer than the data.
 func (e *Exports) contentDigest(month store.Month, dataDir string, record step.Record) (digest string, same bool) {
 	files, err := e.list(month)
 	if err != nil || files == nil {
@@ -146,9 +146,9 @@ func (e *Exports) contentDigest(month store.Month, dataDir string, record step.R
 	return digest, err == nil && !slices.ContainsFunc(files, newer)
 }
 
-// changed reports whether month's export no longer matches listed or digest, which the caller
-// obtained earlier. Even overwriting a file with the same bytes is a change, since the file may
-// have been read while it was incomplete.
+// changed reports whether month's export has changed since the caller obtained the given listing
+// and digest. Even overwriting a file with the same bytes is a change, since the file may have been
+// read while it was incomplete.
 func (e *Exports) changed(month store.Month, listed []export.File, digest string) bool {
 	files, _ := export.List(e.dir(month)) // a failed listing makes the export appear changed
 	present, _ := e.Digest(month)

@@ -19,8 +19,8 @@ import (
 func (b *Builder) baseline(ctx context.Context, month store.Month) (string, error) {
 	for _, earlier := range month.History() {
 		dir, err := b.earlierFolder(ctx, earlier)
-		// When preparing an earlier month, skip a baseline that fails, so that an old export format
-		// cannot block b.Month.
+		// If month is itself an earlier month, skip baselines that cannot be prepared, so that an
+		// old export format cannot block b.Month.
 		if err != nil && month != b.Month && ctx.Err() == nil {
 			b.Notifier.WarnOnce("%v; skipping the comparison with that month", err)
 		} else if err != nil || dir != "" {
@@ -106,8 +106,8 @@ type rejectedExportError struct{ error }
 
 func (r rejectedExportError) Unwrap() error { return r.error }
 
-// buildEarlier prepares an earlier month. If the current mapping rejects the files from which the
-// month was prepared, it keeps the existing data and records the rejection in Record.Refused.
+// buildEarlier prepares an earlier month. If the export is unchanged but the current mapping
+// rejects it, buildEarlier keeps the existing data and sets Record.Refused.
 func (b *Builder) buildEarlier(ctx context.Context, month store.Month, next step.Step) error {
 	failure := b.build(ctx, month, next, nil)
 	if !errors.As(failure, new(rejectedExportError)) {

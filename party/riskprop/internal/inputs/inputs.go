@@ -83,7 +83,7 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 		// Errors ignored here resurface when the month is used.
 		record, _ := r.Folders.Record(month)
 		digest := record.Export
-		if record.Session == "" { // data that a session has used are never rebuilt
+		if record.Session == "" { // an earlier month is not rebuilt once a session has used its data
 			present, _ := r.Exports.earlierDigest(month)
 			digest = cmp.Or(present, digest)
 		}

@@ -88,9 +88,9 @@ func (s *scorer) score(ctx context.Context, dir string, record *step.Record) err
 	return err
 }
 
-// writeScores writes accounts.csv and reasons.csv to dir. If there is no model, reasons is nil;
-// accounts.csv is then replaced only if mean_score is set, and the original is saved as
-// store.UnscaledFile.
+// writeScores writes accounts.csv and reasons.csv to dir. If there is no model, reasons is nil. In
+// that case writeScores replaces accounts.csv only if mean_score is set, and first saves the
+// original as store.UnscaledFile.
 func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 	mean := s.Terms.Session.MeanScore
 	if reasons == nil && mean == 0 {
@@ -167,8 +167,8 @@ func (s *scorer) runPipeline(ctx context.Context, pipeline learn.Pipeline, curre
 	return scoring, err
 }
 
-// hasChanged reports whether reading file fails, as it does if the file was replaced after
-// [config.ReadBank].
+// hasChanged reports whether file was replaced after [config.ReadBank]. It treats any read error as
+// a replacement.
 func hasChanged(file ledger.Input) bool {
 	_, content := file.Open()
 	_, err := content.Read(make([]byte, 1))
@@ -189,10 +189,10 @@ func (s *scorer) warnOfUnusedWords() {
 	}
 }
 
-// addLabels sets m's labels and assigns a month to each undated report. It chooses the month of the
-// latest run before the report first appeared, since that run's alerts were then under
-// investigation. If there was no run, it chooses the current month. A month that ended with results
-// from the bank's own data alone is treated as having a run.
+// addLabels sets m's labels and assigns a month to each undated report. A report keeps the month it
+// was first assigned. A new report gets the month of the latest run, whose alerts are under
+// investigation, or the current month if there was no run. A month that ended with only a local
+// report counts as having a run.
 func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	journal := s.training.outcomes.Journal
 	m.Labels = journal.Select(m.Ledger, func(id string, reports []ledger.Event, _ ledger.Event) bool {
@@ -206,7 +206,7 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	s.Notifier.WarnRedacted(journal.Name, journal.Strangers(m.Ledger, m.Labels))
 	latest := string(s.Month)
 	seen := make(map[string]string)
-	// Include the current month, which already has a run if it is being repeated.
+	// Include the current month: if it is being repeated, it already has a run.
 	for _, month := range slices.Backward(slices.Insert(s.Month.History(), 0, s.Month)) {
 		earlier, err := store.ReadRecord(s.Config.Store().DataDir(month))
 		if err != nil {
@@ -303,8 +303,8 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 			record.Trained[string(name)] = history.ByMonth[i]
 		}
 	}
-	// Count the reports not used for training: the ones never passed to NewHistory, plus the ones
-	// that it could not assign to a month.
+	// Count the reports not used for training. Either they were not passed to NewHistory, or
+	// NewHistory could not assign them to a month.
 	for _, dates := range current.Labels.Reports {
 		unplaced -= len(dates)
 	}
@@ -317,8 +317,8 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 	return history, nil
 }
 
-// addFormerAccounts adds to the reports map the dates of reported accounts that appear in the
-// earlier month but not in the current one.
+// addFormerAccounts finds the reported accounts that appear in the earlier month but not in the
+// current one, and adds their dates to reports.
 func (s *scorer) addFormerAccounts(reports map[string][]ledger.Date, earlier *learn.Features) error {
 	earlier, err := earlier.Loaded(false)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 )
 
 // Local maintains a report computed from the bank's own data while a month has no joint result. The
-// report states why that result is missing. Other members' actions can change this reason, but only
-// changes to the bank's own files trigger recomputation. All errors are reported as warnings.
+// report states why that result is missing. Other members' actions can change this reason, but do
+// not trigger recomputation. A failure to update the report causes a warning.
 type Local struct {
 	writer *Writer
 	month  store.Month
@@ -74,7 +74,7 @@ func (l *Local) Update(reason string, free func()) {
 	data := l.writer.Config.Store().DataDir(l.month)
 	record, _ := store.ReadRecord(data) // the monthly loop also reads this record and reports errors
 	prepared, err := os.Stat(filepath.Join(data, config.AccountsFile))
-	// Do nothing unless the month is prepared for a run.
+	// Do nothing unless the month has terms and its data are ready for a session.
 	if err != nil || record.Training == "" || l.terms.Consortium == nil {
 		return
 	}

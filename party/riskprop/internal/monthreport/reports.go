@@ -48,9 +48,9 @@ func (w *Writer) Finish(month store.Month, current string) error {
 	return analysis.Supersede(w.Config.Store().RunDir(current), "")
 }
 
-// RefreshPrevious applies the latest outcomes to two reports: the previous month's local report,
-// and the report of the latest earlier month with a finished run. Before loading the local report's
-// data, it calls free so that the caller can release memory.
+// RefreshPrevious applies the latest outcomes to the previous month's local report and to the last
+// joint report before current. Before loading the local report's data, it calls free so that the
+// caller can release memory.
 func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 	w.refreshLocal(current.Add(-1), free)
 	for _, month := range current.History() {

@@ -38,7 +38,7 @@ func forgottenReports(events []ledger.Event, forgotten config.Forgotten) int {
 // Erasure is the result of [Forget].
 type Erasure struct {
 	Rewritten []string   // paths of riskprop's own files from which outcomes are removed
-	Labels    *OldLabels // nil if the bank has no labels file
+	Labels    *OldLabels // lines for the bank to review; nil if it has no labels file
 }
 
 // OldLabels describes the lines of the labels file that the bank must remove or check itself.
@@ -117,10 +117,10 @@ func (e *eraser) trimKept(file keptFile) error {
 	return file.write(rest, peak, e.forgotten)
 }
 
-// trimUndated removes from the remaining months' records the undated reports that were assigned to
-// a month in e.forgotten. It keeps a report whose account is still in the labels file, since that
-// line would otherwise look like a new report. It returns the month assigned to each undated
-// report, by account ID.
+// trimUndated finds the undated reports that were assigned to forgotten months, and removes them
+// from the remaining months' records. It keeps a report whose account is still in the labels file,
+// where it would otherwise look new. It returns the month assigned to each undated report, by
+// account ID.
 func (e *eraser) trimUndated() (reportMonths map[string]string, err error) {
 	reportMonths = make(map[string]string)
 	stale := func(id, month string) bool { return e.forgotten.Has(month) && !e.listed[ledger.NormalizeID(id)] }
@@ -137,7 +137,8 @@ func (e *eraser) trimUndated() (reportMonths map[string]string, err error) {
 			reportMonths[ledger.NormalizeID(id)] = about
 			outdated = outdated || stale(id, about)
 		}
-		// Leave months before the cut-off intact, even if they are on hold or exempt from deletion.
+		// Do not edit months before e.forgotten.Before, including any that are on hold or exempt
+		// from deletion.
 		if !outdated || string(month) < e.forgotten.Before {
 			continue
 		}

@@ -26,7 +26,7 @@ import (
 type keptHeader struct {
 	Version int    `json:"version"`
 	Peak    int    `json:"peak"`              // highest count of reported accounts since the last AcceptFall
-	Without string `json:"without,omitempty"` // digest of the set of deleted months, whose events are omitted
+	Without string `json:"without,omitempty"` // digest of the deleted months that the file omits
 	Undated bool   `json:"undated,omitempty"` // no event has a date
 }
 
@@ -83,7 +83,7 @@ func (f keptFile) decode(withEvents func(keptHeader) bool) (kept keptHeader, eve
 	}
 	_, err = d.Token() // the opening brace
 	for key, _ := d.Token(); err == nil && key != "events"; key, _ = d.Token() {
-		err = d.Decode(cmp.Or[any](fields[key], new(json.RawMessage))) // also fails if Token failed
+		err = d.Decode(cmp.Or[any](fields[key], new(json.RawMessage))) // Decode fails too if Token failed
 	}
 	if err != nil || !withEvents(kept) {
 		return kept, nil, err

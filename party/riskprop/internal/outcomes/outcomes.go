@@ -32,9 +32,9 @@ type State struct {
 // Snapshot is the immutable result of reading the labels once.
 type Snapshot struct {
 	Journal  *ledger.Journal
-	Reported []*Reported // sorted by ID
+	Reported []*Reported // reported accounts, sorted by ID
 	State    State
-	Fall     *alarm.Alarm // nil unless the number of reported accounts has fallen sharply
+	Fall     *alarm.Alarm // alarm for a sharp fall in the number of reported accounts, or nil
 
 	Digest         string // hash of the label data shown in reports
 	TrainingDigest string // hash of the label data used for training
@@ -48,8 +48,8 @@ type Snapshot struct {
 	warnings []string
 }
 
-// Labels returns the outcomes of the accounts for which wanted returns true, and the notices to
-// show in the report on ledger l.
+// Labels returns the outcomes of the accounts for which wanted returns true. The result includes
+// the notices to show in the report generated from l.
 func (o *Snapshot) Labels(l *ledger.Ledger, wanted func(id string) bool) ledger.Labels {
 	labels := o.Journal.Select(l, func(id string, _ []ledger.Event, _ ledger.Event) bool { return wanted(id) })
 	_, doubts := o.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
@@ -70,8 +70,8 @@ func (o *Snapshot) HasReportIn(month store.Month) bool {
 const minFall = 3
 
 // newSnapshot builds a snapshot from j. If j has unreadable lines, the saved events in kept fill
-// the gaps. Lines from forgotten months are included while they remain in the file, but removing
-// them raises no alarm.
+// the gaps. Lines from forgotten months are included if present, but the bank can remove such lines
+// without raising an alarm.
 func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten config.Forgotten) *Snapshot {
 	o := &Snapshot{Journal: j, forgotten: forgotten}
 	o.State.Unreadable = j.BadLines.Count + j.BadDates.Count
@@ -126,7 +126,7 @@ func restore(events, kept []ledger.Event) []ledger.Event {
 		date        ledger.Date
 	}
 	keyOf := func(e ledger.Event) key { return key{ledger.NormalizeID(e.ID), e.Meaning, e.Date} }
-	missing := make(map[key]int32)   // by key, 1-based index of the first unmatched event in kept, or 0
+	missing := make(map[key]int32)   // 1-based index in kept of each key's first unmatched event, or 0
 	next := make([]int32, len(kept)) // 1-based index of the next event with the same key, or 0
 	for i, e := range slices.Backward(kept) {
 		next[i] = missing[keyOf(e)]
@@ -141,8 +141,8 @@ func restore(events, kept []ledger.Event) []ledger.Event {
 			added = append(added, e)
 		}
 	}
-	// A line whose date has become unreadable has the date BadDate, so it did not match its saved
-	// event. Drop such lines from added to avoid duplicates.
+	// A line with an unreadable date has BadDate, so it did not match its saved event above. Drop
+	// the line and keep the saved event, to avoid a duplicate.
 	restored := make(map[key]bool)
 	for k, at := range missing {
 		if at > 0 && len(added) > 0 {

@@ -131,9 +131,9 @@ func fileDigest(path string) string {
 }
 
 // peakBeforeUpgrade estimates keptHeader.Peak after an upgrade from release 0.3.0, which saved no
-// copy of the outcomes. It returns the number of reports used to train the latest model, or 0 if a
-// later release trained it. Release 0.3.0 allowed one report per account, so this is also a count
-// of accounts.
+// copy of the outcomes. It returns the number of reports used to train the latest model, or 0 if
+// that model is from a later release. Release 0.3.0 allowed one report per account, so the result
+// is also a number of accounts.
 func (r *Reader) peakBeforeUpgrade() (peak int) {
 	for _, month := range slices.Insert(r.month.History(), 0, r.month) {
 		record, _ := store.ReadRecord(r.config.Store().DataDir(month)) // errors surface when the month is used

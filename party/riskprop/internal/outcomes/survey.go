@@ -10,8 +10,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Reported is an account that the bank has reported as suspicious, in a report that has not been
-// withdrawn.
+// Reported is an account that the bank has reported as suspicious. Withdrawn reports are excluded.
 type Reported struct {
 	ID      string
 	Dates   []ledger.Date // one date per month in which the account was reported; 0 if undated

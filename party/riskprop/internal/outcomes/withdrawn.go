@@ -16,9 +16,9 @@ import (
 // labels file is probably incomplete.
 const maxWithdrawn = 10_000
 
-// withdrawnBy returns the reports in the saved copy that came from a case management system and are
-// missing from o. Such a system withdraws a report by changing or dropping its row, so the new
-// labels file alone does not show the withdrawal.
+// withdrawnBy returns the saved reports that a case management system has withdrawn. Such a system
+// withdraws a report by changing or dropping its row, so withdrawals are found by comparing o with
+// the saved copy.
 func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
 	file, err := os.Open(f.path)
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"riskprop/party/internal/store"
 )
 
-// Adopt merges a bank's watermarks and run records from dir into the bank's state folder. This can
-// only make the rollback and max_runs checks stricter. The originals are kept, since another
-// process may rely on them. An unreadable original is an error only if it applies to session s.
+// Adopt merges a bank's watermarks and run records from dir into the bank's state folder. It never
+// lowers a watermark or removes a run. The originals are kept, since another process may rely on
+// them. An unreadable original is an error only if it belongs to session s or its period.
 func Adopt(c *config.Party, s *config.Session, dir string) error {
 	old := store.Bank{Name: c.Name, State: dir}
 	marks, err := old.Watermarks()
@@ -37,8 +37,8 @@ func Adopt(c *config.Party, s *config.Session, dir string) error {
 	return adoptAllRuns(c.Store(), old, manifest.Covers)
 }
 
-// adoptAllRuns calls adoptRuns for each period recorded in old. Unreadable records are an error
-// only for the current period.
+// adoptAllRuns calls adoptRuns for each period recorded in old. Unreadable records in old are an
+// error only for the current period.
 func adoptAllRuns(bank, old store.Bank, current string) error {
 	covered := map[string]bool{current: true}
 	paths, err := old.SentFiles()

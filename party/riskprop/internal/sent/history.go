@@ -93,8 +93,8 @@ func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) 
 }
 
 // RecordNext creates a record file for the first run in h that has none. If all have one, it
-// records own, the caller's run. It returns nil if another process creates the file first, since
-// the caller rereads the history anyway.
+// records own, the caller's run. It is not an error if another process creates the file first,
+// because the caller then rereads the history.
 func (h History) RecordNext(own Run) error {
 	s := own
 	if h.Recorded < len(h.Runs) {

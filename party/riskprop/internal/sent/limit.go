@@ -28,9 +28,9 @@ type Limit struct {
 
 func (l Limit) roster() *schema.Roster { return l.Consortium.Roster() }
 
-// CheckEarly returns an error if this member has sent, or can still send, scores in max_runs other
-// sessions that cover the same data. Each session reveals different sums of the same scores, with
-// fresh noise, and data sent in one can be decrypted in another.
+// CheckEarly returns an error if max_runs other sessions already cover the same data. It counts the
+// sessions in which this member has sent or can still send scores. Each session reveals different
+// sums of the same scores, with fresh noise, and data sent in one can be decrypted in another.
 //
 // A session that has already sent scores or been aborted passes the check. CheckEarly only avoids
 // wasted work; the scoreGate in party/riskprop enforces the limit.

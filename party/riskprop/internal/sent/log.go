@@ -38,7 +38,7 @@ func (l Limit) LoggedRuns(ctx context.Context, log bus.Log) ([]Run, error) {
 }
 
 // readLog finds this member's sessions that cover the same period as l.Session. If no max_runs
-// limit applies, it reports only on l.Session, to avoid replaying the others.
+// limit applies, it returns just the progress of l.Session, to avoid replaying the other sessions.
 func (l Limit) readLog(ctx context.Context, log bus.Log) (found runsOnLog, err error) {
 	covers := l.OwnRun().Covers
 	local, err := ReadHistory(l.Config, covers, nil)
@@ -134,9 +134,9 @@ func (l Limit) readProgress(ctx context.Context, log bus.Log) ([]string, map[str
 	return others, sessions, err
 }
 
-// signedSession returns the description of the propagation with the given id, as signed by this
-// member with its current or former keys. The result carries that session's roster if known, and
-// l.Session's roster otherwise.
+// signedSession returns the description that this member signed for the propagation with the given
+// id. It accepts the member's current and former keys. If the propagation's roster is unknown,
+// s.Roster is set to the roster of l.Session.
 func (l Limit) signedSession(ctx context.Context, log bus.Log, id string) (s *session.Description, err error) {
 	rosters := l.knownRosters()
 	for _, roster := range rosters {

@@ -43,7 +43,7 @@ type Watermark struct {
 // position is a round number and the transcript hash before that round. Both are zero for
 // propagations older than version 3.
 type position struct {
-	round      int // -1 if there is no watermark file
+	round      int // round number, or -1 if there is no watermark file
 	transcript [32]byte
 }
 
@@ -132,8 +132,8 @@ func CheckWatermark(ctx context.Context, member *client.Client, s *config.Sessio
 	return nil
 }
 
-// rollbackError indicates that the log differs from the one the party wrote to. It is treated as a
-// split log, meaning that members see different records.
+// rollbackError indicates that the log differs from the one the party wrote to. It matches
+// [party.ErrSplit], the error for members that see different records.
 type rollbackError string
 
 func (e rollbackError) Error() string { return string(e) }
@@ -142,14 +142,16 @@ func (e rollbackError) Error() string { return string(e) }
 func (rollbackError) Is(target error) bool { return target == party.ErrSplit }
 
 // Advance saves m's round number and transcript to the watermark file if m has reached a new round
-// that needs rollback protection. It returns an error if they show that the log was rolled back.
+// that needs rollback protection. It returns an error if it detects that the log was rolled back.
 func (w *Watermark) Advance(m *party.Machine) error {
 	var now position
 	switch {
 	case m.Session().Proto == schema.Propagate && !schema.VersionFeatures(w.session.Version).OwnKey:
 	case !m.Majority() || m.Name() == "open" || m.Name() == "release":
 		now.round, now.transcript = m.Position()
-	case w.last.round >= 0: // later majority rounds need no protection: the first one fixed what is decrypted
+	// The first round decided by votes determines which values are decrypted, so later ones need no
+	// protection.
+	case w.last.round >= 0:
 		return nil
 	}
 	if now.round < w.initial.round || (now.round == w.initial.round && now.transcript != w.initial.transcript) {

@@ -26,9 +26,9 @@ import (
 
 const (
 	service    = "riskprop-worker"
-	subject    = "riskprop.jobs.v1" // must change when the job format does
+	subject    = "riskprop.jobs.v1" // NATS subject for jobs; must change when the job format does
 	queueGroup = "workers"
-	nameHeader = "Riskprop-Worker" // header that names the worker in every reply
+	nameHeader = "Riskprop-Worker" // header or ping metadata key that holds the worker's name
 	serverName = "riskprop-workers"
 
 	headerReserve = 1 << 10 // bytes of max_payload reserved for headers
