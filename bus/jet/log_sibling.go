@@ -17,7 +17,7 @@ import (
 // until its stream has a leader.
 const (
 	electionTime   = 12 * time.Second
-	electionSpread = 3 * time.Second // replaces electionTime if another log already responds
+	electionSpread = 3 * time.Second // shorter timeout, used if a sibling log is already responding
 )
 
 // Sibling returns the party's handle on another log, over the same connection.

@@ -78,9 +78,9 @@ func (c Circuit) Next(products Vector) Circuit {
 	return next
 }
 
-// Flags returns the party's shares of one flag per number, which compares the number with r's
-// threshold. The flag is 1 if every bit set in the threshold is also set in the number. For a
-// number that is below all higher rungs, this is equivalent to being at least the threshold.
+// Flags returns the party's shares of one flag per number. A flag is 1 if every bit set in r's
+// threshold is also set in the number. For a number below the next rung's threshold, the flag is
+// therefore 1 exactly when the number is at least r's threshold.
 func (c Circuit) Flags(r Rung) Vector { return c.rungs[r.Bit][r.Quarter] }
 
 // Mask returns the party's shares of the given bit of the mask. The mask is the sum of all terms

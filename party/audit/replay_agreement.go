@@ -172,8 +172,9 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 	return best, nil
 }
 
-// checkTerms marks s as failing verification if it violates its month's terms. If no terms apply,
-// it checks the ceilings in agreed, an optional session file. It must run after assess.
+// checkTerms marks s as failing verification if s violates its month's terms. If no terms apply and
+// agreed is the session file for s, that file's ceilings are checked instead. agreed may be nil.
+// Call checkTerms after assess.
 func (s *Session) checkTerms(
 	ctx context.Context, src *source, described *session.Description, agreed *config.Session,
 ) error {

@@ -175,8 +175,8 @@ func (s *Session) title() string {
 	return kind(s.Protocol) + " " + s.Session
 }
 
-// replayed returns the session in which a bank's side was replayed, preferring a propagation, or
-// nil if there is none.
+// replayed returns a session that was replayed from a bank's point of view, or nil if there is
+// none. It prefers a propagation to a key generation.
 func (r *Report) replayed() (bank *Session) {
 	for _, s := range r.Sessions {
 		if s.Bank != nil && (bank == nil || s.Protocol == schema.Propagate) {

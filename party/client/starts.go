@@ -43,8 +43,8 @@ func IsStart(e *schema.MonthEvent, t config.Terms, id string) bool {
 	return e != nil && e.State == schema.MonthStarting && e.Month == t.Month && e.Session == id && e.Terms == t.Digest
 }
 
-// agreedRosters returns each roster that the terms allow and that all its members have proposed for
-// attempt id.
+// agreedRosters returns the rosters agreed for attempt id. A roster is agreed if the terms allow it
+// and every member on it has proposed it.
 func agreedRosters(history []config.Terms, starts []bus.Record, id string) (found []candidate) {
 	for _, t := range history {
 		roster := t.Consortium.Roster()

@@ -57,7 +57,8 @@ type report struct {
 }
 
 // reports returns the reports in m by account id; k is m's index in the history. If m.Dates is nil,
-// each account has at most one report.
+// each account has at most one report. The argument more lists additional labels that count as
+// reports.
 func (m Month) reports(k int, more []string) map[string][]report {
 	reports := make(map[string][]report)
 	for id, label := range m.Labels.ByID {

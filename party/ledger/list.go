@@ -81,8 +81,8 @@ func (p *paymentList) parse(t *Table, w *row) error {
 	return err
 }
 
-// parsePayment parses the source and amount, even where parseTransaction skipped them, and decides
-// whether the row belongs in the list.
+// parsePayment sets w.item.listed if the row belongs in the list. It parses the amount and, if
+// necessary, the payer, because parseTransaction skips fields that scoring does not need.
 func (p *paymentList) parsePayment(t *Table, w *row) (err error) {
 	if (w.form == withdrawal && !p.forReport) || (w.destination.placeholder && t.isBlank(sourceID, sourceBank)) {
 		return nil

@@ -57,7 +57,7 @@ func (p PeerMatch) Edges() int {
 }
 
 // Unmatched returns the fraction of edges that only one bank lists, and the fraction of Money that
-// only this bank lists.
+// only this bank lists. Edges confirmed in the margin count as matched.
 func (p PeerMatch) Unmatched() (edges, money float64) {
 	if !p.Money.IsZero() {
 		money = p.MoneyOnlyHere.Float() / p.Money.Float()

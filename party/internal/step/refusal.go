@@ -20,9 +20,9 @@ func (s Snapshot) isOver(session string) bool {
 	return s.Fold.Attempt(session).Closed() || s.Fold.LeavesOut(session, s.Self)
 }
 
-// afterRefusal returns the next step after the session s.Refused has rejected the bank's data. If
-// the inputs have changed, the data are rebuilt. Otherwise the invocation fails, without retracting
-// a "sent" or "done" announcement.
+// afterRefusal returns the next step after a session (s.Refused) rejects the bank's data. If the
+// data are outdated and can be rebuilt now, that is the next step. Otherwise the invocation fails,
+// leaving any "sent" or "done" announcement in place.
 func (s Snapshot) afterRefusal() Step {
 	next, _ := s.dataStep()
 	fail := Step{Kind: Fail}

@@ -70,8 +70,8 @@ func (a arrow) spots() (list []spot) {
 	return list
 }
 
-// linesAt returns the lines of a's label that fit at p without overlapping any label already
-// placed.
+// linesAt returns the lines of a's label, positioned at p. It stops at the first line that is
+// empty, does not fit, or overlaps a label already placed.
 func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 	if down {
 		p.X, p.Y = p.Y, p.X

@@ -249,7 +249,7 @@ func (b *builder) checkLogComplete(e *Entry) {
 		history := b.survey.History(e.month)
 		name = history[0].Excerpt().Log
 		if slices.ContainsFunc(history, func(t config.Terms) bool { return !b.survey.hasLog(t.Excerpt().Log) }) {
-			return // the export names no log, and may come from an unavailable one
+			return // the evidence file does not name its log, which may be one that is unavailable
 		}
 	}
 	live := slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.LogName == name && s.Saved == nil })

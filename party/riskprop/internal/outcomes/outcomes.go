@@ -69,9 +69,10 @@ func (o *Snapshot) HasReportIn(month store.Month) bool {
 // must also exceed a quarter of the highest earlier count, keptHeader.Peak.
 const minFall = 3
 
-// newSnapshot builds a snapshot from j. If j has unreadable lines, the saved events in kept fill
-// the gaps. Lines from forgotten months are included if present, but the bank can remove such lines
-// without raising an alarm.
+// newSnapshot builds a snapshot from j, using the saved events in kept to make up for unreadable
+// lines. It raises an alarm if the number of reported accounts has fallen well below peak. Accounts
+// reported only in months deleted with "riskprop forget" stay in the snapshot but do not count
+// towards that number.
 func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten config.Forgotten) *Snapshot {
 	o := &Snapshot{Journal: j, forgotten: forgotten}
 	o.State.Unreadable = j.BadLines.Count + j.BadDates.Count

@@ -89,7 +89,7 @@ type cachedRate struct {
 func (r *amountReader) rate(column int, number tabular.Number) config.Rate {
 	d := denomination{column, r.row.text(columns.Currency), number.Currency}
 	if r.row.has(columns.Currency) && r.row.Kind(r.row.Fields[column]) != tabular.Text {
-		d.sign = "" // the currency column overrides a numeric cell's format
+		d.sign = "" // the currency column overrides any currency symbol in the cell's number format
 	}
 	if r.lastRate.rate != 0 && r.lastRate.denomination == d {
 		return r.lastRate.rate

@@ -122,9 +122,9 @@ func (c *cursor) text(column int) string {
 	return c.Row[c.Fields[column]]
 }
 
-// blank reports whether column is empty or holds a placeholder such as N/A. A spreadsheet error
-// such as #REF! means that a real value was lost, so it is blank only if the mapping lists it as a
-// missing value.
+// blank reports whether column is empty, holds a placeholder such as N/A, or holds a value that the
+// mapping lists as missing. Spreadsheet errors such as #REF! are not placeholders, since they mean
+// that a real value was lost.
 func (c *cursor) blank(column int) bool {
 	text := c.text(column)
 	if containsValue(c.layout.Missing, text) {

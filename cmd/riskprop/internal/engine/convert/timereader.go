@@ -55,8 +55,8 @@ func (r *timeReader) read() (d cell.Day, column int, err error) {
 	return d, columns.TimeOfDay, err
 }
 
-// warnOfMixedForms warns if a file mixes ISO dates with other dates, which suggests that a
-// spreadsheet rewrote some of them.
+// warnOfMixedForms warns if a file mixes ISO dates with dates whose day and month are easily
+// swapped, such as DD/MM/YYYY. This suggests that a spreadsheet rewrote some of them.
 func (r *timeReader) warnOfMixedForms(log Logger) {
 	if text, iso := r.dateForms[0], r.dateForms[1]; text.count > 0 && iso.count > 0 {
 		log.Warn("date cells or ISO dates (%s) are mixed with text dates (%s): a spreadsheet may have swapped day "+

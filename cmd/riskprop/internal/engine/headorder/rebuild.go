@@ -36,7 +36,7 @@ func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Reco
 	add(kept)
 	placed := slices.Repeat([]bool{true}, len(heads))
 	add(stored)
-	add(common) // heads that a member's stream has lost
+	add(common) // add skips duplicates, so this adds only heads missing from the members' streams
 	if len(placed) == len(heads) {
 		return nil
 	}

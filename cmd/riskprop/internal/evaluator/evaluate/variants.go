@@ -32,7 +32,7 @@ func compared() []Setting {
 	}
 }
 
-// grid lists the parameter values that are measured in every combination.
+// grid lists the values to try for each parameter. Every combination is evaluated.
 var grid = struct {
 	rules      []string
 	periods    []int
