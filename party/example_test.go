@@ -18,8 +18,9 @@ func ExampleMachine() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	// A subject must name one of riskprop's two protocols, so the example borrows a name.
 	session := party.Session{Proto: schema.Propagate, ID: "example", Roster: roster}
-	shared := partytest.NewLog(roster) // no replay: an example has no testing.T
+	shared := partytest.NewLog(roster) // no replay: only tests can use replaytest.NewLog, which audits the log
 	var drivers []*driver
 	for i, number := range []byte{3, 4, 5} {
 		input := [32]byte{number} // a real party passes the digest of its data

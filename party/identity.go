@@ -10,8 +10,8 @@ import (
 	"riskprop/schema"
 )
 
-// Identity holds a member's private keys. Anyone who has it can act as that member, and read what is
-// sealed for it.
+// Identity holds a member's private keys. Anyone who has it can act as that member, and read what
+// is sealed for it.
 type Identity struct {
 	name string
 	sign ed25519.PrivateKey
@@ -19,8 +19,8 @@ type Identity struct {
 	seed [32]byte // master seed for the party's randomness; see Secrets
 }
 
-// NewIdentity derives a member's keys from 32 uniformly random secret bytes. The same seed gives the
-// same identity.
+// NewIdentity derives a member's keys from 32 uniformly random secret bytes. The same seed gives
+// the same identity.
 func NewIdentity(name string, seed [32]byte) (*Identity, error) {
 	if err := schema.ValidateName(name); err != nil {
 		return nil, err

@@ -1,5 +1,5 @@
-// Package jet implements [bus.Log] on NATS JetStream. Apart from party/riskprop/internal/workers, it is the
-// only package of the library that sends or receives NATS messages.
+// Package jet implements [bus.Log] on NATS JetStream. Apart from party/riskprop/internal/workers,
+// it is the only package of the library that sends or receives NATS messages.
 //
 // # Streams
 //

@@ -17,9 +17,8 @@
 //
 // No other package runs nats-server.
 //
-// A program needs [Start], [Config] and [Server] to embed a server for a demo or a test. The rest is
-// exported for riskprop's own commands. Programs should start at
-// [riskprop/party/riskprop].
+// A program needs [Start], [Config] and [Server] to embed a server for a demo or a test. The rest
+// is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
 package natsserver
 
 import (

@@ -350,7 +350,8 @@ func (v *Invitation) Learns() bool { return v.terms(lastMonth).manifest().Neighb
 // Marshal returns the text of the invitation.
 func (v *Invitation) Marshal() []byte { return bytes.Clone(v.text) }
 
-// Fingerprint returns the first half of [Invitation.Digest], in the form of [Consortium.Fingerprint].
+// Fingerprint returns the first half of [Invitation.Digest], in the form of
+// [Consortium.Fingerprint].
 func (v *Invitation) Fingerprint() string { return fingerprint(invitationDigest(v.text)) }
 
 // Digest returns a 256-bit digest of the whole invitation as 8 groups of 8 hexadecimal digits.

@@ -214,8 +214,8 @@ func (p *Party) OnLog(name string) *Party {
 	return &other
 }
 
-// HeadsFile returns the path at which riskprop forget saves the signed heads and manifests of a log.
-// It is exported for riskprop's own commands.
+// HeadsFile returns the path at which riskprop forget saves the signed heads and manifests of a
+// log. It is exported for riskprop's own commands.
 func (p *Party) HeadsFile(log string) string { return p.Store().HeadsFile(log) }
 
 // HasHeads reports whether [Party.HeadsFile] exists. If the operator has this file, the log has

@@ -212,8 +212,8 @@ func EncodeIdentity(id *Identity, passphrase []byte) ([]byte, error) {
 }
 
 // CreateIdentity writes a new party's secret to a file that only its owner can read, and returns
-// the public keys for [NewConsortium]. The file is encrypted unless passphrase is nil. Its folder is
-// created if necessary. An existing file is never replaced: the error then wraps fs.ErrExist.
+// the public keys for [NewConsortium]. The file is encrypted unless passphrase is nil. Its folder
+// is created if necessary. An existing file is never replaced: the error then wraps fs.ErrExist.
 func CreateIdentity(path, name string, role Role, passphrase []byte) (Public, error) {
 	id, err := NewIdentity(name, role, rand.Reader)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 )
 
 // node is a decision tree node. A leaf holds a Value. An inner node sends a row to the child at
-// index Left if row[Feature] <= Threshold, and otherwise to Left+1.
+// index Left if the row's value for Feature is at most Threshold, and otherwise to Left+1.
 type node struct {
 	Feature   uint8   `json:"feature,omitempty"`
 	Left      uint8   `json:"left,omitempty"` // index of the left child; 0 in a leaf

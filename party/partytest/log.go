@@ -14,7 +14,7 @@ import (
 
 // Log is an in-memory log with the semantics that package bus requires.
 type Log struct {
-	Heads    []string          // subjects of the heads and their pages, in order
+	Heads    []string          // subjects of the heads, pages, votes and aborts, in order
 	Order    []string          // subjects of all records, in order
 	Records  map[string][]byte // record contents, keyed by subject
 	roster   *schema.Roster

@@ -33,7 +33,8 @@ type ErasedPath struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// RemainingPath is a file or folder that [Forget] leaves, although it may concern a forgotten month.
+// RemainingPath is a file or folder that [Forget] leaves, although it may concern a forgotten
+// month.
 type RemainingPath struct {
 	Path string `json:"path"`
 

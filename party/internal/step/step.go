@@ -1,7 +1,7 @@
 // Package step decides what a bank does next in a month. [Next] is a pure function from a
-// [Snapshot] of all inputs to a [Step]. Its caller performs the step, takes a new snapshot, and asks
-// again. It does so at startup, whenever it polls for changes, and before each protocol round until
-// the scores are sent.
+// [Snapshot] of all inputs to a [Step]. Its caller performs the step, takes a new snapshot, and
+// asks again. It does so at startup, whenever it polls for changes, and before each protocol round
+// until the scores are sent.
 //
 // Data are bound to a session once the [Record] assigns them to it. All times are Unix times in
 // seconds.

@@ -4,8 +4,8 @@
 // below which nothing can be created. A test that needs a home directory sets HOME itself. Child
 // processes inherit the result, along with any variables that their test sets.
 //
-// The variables RISKPROP_TEST_* are kept. RISKPROP_TEST_MODULAR selects the arithmetic backend under
-// test; benchmarks also accept RISKPROP_MODULAR.
+// The variables RISKPROP_TEST_* are kept. RISKPROP_TEST_MODULAR selects the arithmetic backend
+// under test; benchmarks also accept RISKPROP_MODULAR.
 //
 // The package has no effect in other modules. Programs should use [riskprop/party/riskprop].
 package hermetic

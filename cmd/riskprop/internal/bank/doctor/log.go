@@ -255,8 +255,8 @@ func (l *logCheck) others() []string {
 	return slices.DeleteFunc(l.roster.Names(), func(name string) bool { return name == l.id.Name })
 }
 
-// checkRights checks that the server permits this party neither to write under another member's name,
-// nor to read a message between two other members.
+// checkRights checks that the server permits this party neither to write under another member's
+// name, nor to read a message between two other members.
 func (l *logCheck) checkRights(ctx context.Context) {
 	rights, err := l.rights(ctx)
 	if err != nil {

@@ -419,7 +419,8 @@ func TestBankNames(t *testing.T) {
 		!strings.Contains(o.stderr, `payments between other banks: if one of the names "A", "INGBNL2A" means a, map it under banks`) {
 		t.Errorf("%s%s", o.stdout, o.stderr)
 	}
-	// Rows that add up to one payment are counted separately. A row skipped for another reason is not included.
+	// Rows that add up to one payment are counted separately. A row skipped for another reason is
+	// not included.
 	o = prepare(t, plainMap, others+"1,A,2,INGBNL2A,4,2026-10-01\n1,A,2,,3,2026-10-01\n2,,2,,3,2026-10-01\n")
 	if !strings.Contains(o.stdout, "Rows skipped: 2 (between other banks).") {
 		t.Errorf("%s%s", o.stdout, o.stderr)
