@@ -15,28 +15,29 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// keptName is the name of the directory in which a keeper stores hard links to stream files. Each
-// account has its own, next to its "streams" directory.
+// keptName is the name of the directory in which a streamGuard stores hard links to stream files.
+// Each account has its own, next to its "streams" directory.
 const keptName = "riskprop.kept"
 
 // storeRemedy is the advice appended to the error when a store cannot be opened.
 const storeRemedy = "check that the server's user owns every file of the store, " +
 	"and that the disk works and has free space"
 
-// keeper protects streams from nats-server, which deletes a stream that it fails to open. This can
-// happen at startup and when the stream is recreated. The keeper holds hard links to each stream's
-// files until the server has loaded the stream. Its methods can safely be interrupted at any point.
-type keeper struct {
+// streamGuard protects streams from nats-server, which deletes a stream that it fails to open. This
+// can happen at startup and when the stream is recreated. The streamGuard holds hard links to each
+// stream's files until the server has loaded the stream. Its methods can safely be interrupted at
+// any point.
+type streamGuard struct {
 	root   string // the store's JetStream folder
 	logger zerolog.Logger
 }
 
 // folders returns the stream directories under parent in all accounts. parent is "streams" or
 // keptName.
-func (k keeper) folders(parent string) []string {
-	folders, _ := fs.Glob(os.DirFS(k.root), "*/"+parent+"/[^.]*") // fails only on a malformed pattern
+func (g streamGuard) folders(parent string) []string {
+	folders, _ := fs.Glob(os.DirFS(g.root), "*/"+parent+"/[^.]*") // fails only on a malformed pattern
 	for i, folder := range folders {
-		folders[i] = filepath.Join(k.root, folder)
+		folders[i] = filepath.Join(g.root, folder)
 	}
 	return folders
 }
@@ -49,17 +50,17 @@ func counterpart(folder, parent string) string {
 
 // keep checks that the store is writable, calls restore to handle any hard links left by an earlier
 // start, and then hard-links the files of all streams. The server must not be running.
-func (k keeper) keep() error {
-	if err := os.MkdirAll(k.root, 0o700); err != nil {
+func (g streamGuard) keep() error {
+	if err := os.MkdirAll(g.root, 0o700); err != nil {
 		return err
 	}
-	if err := walk(k.root, checkWritable); err != nil {
+	if err := walk(g.root, checkWritable); err != nil {
 		return err
 	}
-	if err := k.restore(); err != nil {
+	if err := g.restore(); err != nil {
 		return err
 	}
-	for _, stream := range k.folders("streams") {
+	for _, stream := range g.folders("streams") {
 		err := walk(stream, func(path string, entry fs.DirEntry) error {
 			link := counterpart(stream, keptName) + strings.TrimPrefix(path, stream)
 			if entry.IsDir() {
@@ -68,7 +69,7 @@ func (k keeper) keep() error {
 			return os.Link(path, link)
 		})
 		if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EXDEV) {
-			k.logger.Warn().Err(err).Msg("cannot create hard links: an I/O error during startup can delete this stream")
+			g.logger.Warn().Err(err).Msg("cannot create hard links: an I/O error during startup can delete this stream")
 		} else if err != nil {
 			return err
 		}
@@ -119,8 +120,8 @@ func checkWritable(path string, entry fs.DirEntry) error {
 // restore recovers deleted streams from their hard links, and removes the links of intact streams.
 // If a stream now holds different data, its old files are saved in a riskprop.replaced-<time>
 // directory. The server must not be running.
-func (k keeper) restore() error {
-	for _, kept := range k.folders(keptName) {
+func (g streamGuard) restore() error {
+	for _, kept := range g.folders(keptName) {
 		stream := counterpart(kept, "streams")
 		intact, err := containsBlocks(stream, kept)
 		deleted, otherErr := containsBlocks(kept, stream)
@@ -130,11 +131,11 @@ func (k keeper) restore() error {
 		case intact:
 			err = drop(kept)
 		case deleted:
-			k.logger.Warn().Str("stream", stream).Msg("restoring a stream that nats-server deleted")
+			g.logger.Warn().Str("stream", stream).Msg("restoring a stream that nats-server deleted")
 			err = errors.Join(os.RemoveAll(stream), move(kept, stream))
 		default:
 			aside := counterpart(kept, fmt.Sprint("riskprop.replaced-", time.Now().Unix()))
-			k.logger.Warn().Str("folder", aside).
+			g.logger.Warn().Str("folder", aside).
 				Msg("a stream was replaced: keep its old files until riskprop log check passes")
 			err = move(kept, aside)
 		}
@@ -147,8 +148,8 @@ func (k keeper) restore() error {
 
 // release removes the hard links of every stream that ns has loaded with all its message blocks
 // intact. It reports whether any links remain.
-func (k keeper) release(ns *server.Server) (left bool) {
-	for _, kept := range k.folders(keptName) {
+func (g streamGuard) release(ns *server.Server) (left bool) {
+	for _, kept := range g.folders(keptName) {
 		account := filepath.Base(filepath.Join(kept, "..", ".."))
 		intact, _ := containsBlocks(counterpart(kept, "streams"), kept) // an error is treated as not intact
 		if !intact || !isLoaded(ns, account, filepath.Base(kept)) || drop(kept) != nil {

@@ -54,7 +54,7 @@ const (
 	lockName     = "riskprop.lock"
 	// releaseInterval is how often to check whether the server has loaded the streams that it
 	// skipped at startup. Until a stream is loaded, hard links protect its files from deletion; see
-	// keeper.
+	// streamGuard.
 	releaseInterval = time.Second
 )
 
@@ -94,7 +94,7 @@ type Server struct {
 	stop sync.Once
 
 	// releasing tracks the goroutine that removes the protective hard links to stream files (see
-	// keeper.release). The goroutine exits soon after the server stops, if not before.
+	// streamGuard.release). The goroutine exits soon after the server stops, if not before.
 	releasing sync.WaitGroup
 
 	reloads atomic.Int64
@@ -322,22 +322,22 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 }
 
 // runOnStore runs a server on a store directory that the caller has locked. It hard-links the
-// streams' files first, so that they can be restored if nats-server deletes them; see keeper.
+// streams' files first, so that they can be restored if nats-server deletes them; see streamGuard.
 func runOnStore(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	if err := checkStore(opts); err != nil {
 		return nil, err
 	}
-	k := keeper{root: filepath.Join(opts.StoreDir, server.JetStreamStoreDir), logger: logger}
-	if err := k.keep(); err != nil {
+	guard := streamGuard{root: filepath.Join(opts.StoreDir, server.JetStreamStoreDir), logger: logger}
+	if err := guard.keep(); err != nil {
 		return nil, fmt.Errorf("%w: %w: %s", ErrStart, err, storeRemedy)
 	}
 	s, err := run(opts, logger)
 	if err != nil {
-		return nil, errors.Join(err, k.restore())
+		return nil, errors.Join(err, guard.restore())
 	}
-	if k.release(s.nats) {
+	if guard.release(s.nats) {
 		s.releasing.Go(func() {
-			for s.nats.Running() && k.release(s.nats) {
+			for s.nats.Running() && guard.release(s.nats) {
 				time.Sleep(releaseInterval)
 			}
 		})

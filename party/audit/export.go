@@ -52,7 +52,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 			"export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
 	}
 	var missing []string
-	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.replayer.partTimeout,
+	reader := evidence.Reader{Log: log.log, Name: log.reader, Timeout: a.replayer.partTimeout,
 		Missing: func(subject string) { missing = append(missing, subject) }}
 	agreed, err := log.agreement(ctx, found[len(found)-1])
 	if err != nil {

@@ -61,7 +61,7 @@ func (l indexingLog) Get(ctx context.Context, subject string) ([]byte, error) {
 func (x *index) readRest(ctx context.Context, log bus.Log, session party.Session, timeout time.Duration) error {
 	x.wait()
 	defer x.wait()
-	r := evidence.Reader{Log: log, Patience: timeout}
+	r := evidence.Reader{Log: log, Timeout: timeout}
 	return r.Read(ctx, []party.Session{session}, x)
 }
 

@@ -152,7 +152,7 @@ func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) 
 	return ledger.ReadJournal(labels, f), nil
 }
 
-func (m *mapping) labelFormat(f *ledger.JournalFormat) {
+func (m *yamlMap) labelFormat(f *ledger.JournalFormat) {
 	f.OutcomesOnly = true
 	f.Encoding = m.textOr("encoding", "")
 	m.check("encoding", tabular.CheckEncoding(f.Encoding))
@@ -179,7 +179,7 @@ func (m *mapping) labelFormat(f *ledger.JournalFormat) {
 
 var monthOnlyLayout = regexp.MustCompile(`^(M{2,4}[-/. ](YY){1,2}|(YY){1,2}[-/. ]?MM)$`)
 
-func (m *mapping) labelLayout() string {
+func (m *yamlMap) labelLayout() string {
 	layout := m.textOr("layout", "")
 	if layout == "" || layout == "unix" || monthOnlyLayout.MatchString(layout) {
 		return layout

@@ -27,7 +27,7 @@ type ServerLogin struct {
 }
 
 // login parses the optional login fields into p.
-func (m *mapping) login(p *Party) {
+func (m *yamlMap) login(p *Party) {
 	p.JWT, p.Creds = m.pathOr("jwt"), m.pathOr("creds")
 	p.User, p.PasswordFile = m.textOr("user", ""), m.pathOr("password_file")
 	p.TokenFile, p.NKeyFile = m.pathOr("token_file"), m.pathOr("nkey_file")

@@ -17,7 +17,7 @@ type Proxy struct {
 }
 
 // proxy parses the optional proxy fields.
-func (m *mapping) proxy() Proxy {
+func (m *yamlMap) proxy() Proxy {
 	p := Proxy{User: m.textOr("proxy_user", ""), PasswordFile: m.pathOr("proxy_password_file"),
 		CA: m.pathOr("proxy_ca")}
 	switch text := m.textOr("proxy", ""); {

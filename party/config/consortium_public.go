@@ -33,7 +33,7 @@ func ParsePublic(file string, data []byte) (Public, error) {
 
 // public reads a party's name and public keys into p, whose Role must already be set. The "sign"
 // and "seal" fields are allowed only for members.
-func (m *mapping) public(p *Public) {
+func (m *yamlMap) public(p *Public) {
 	p.Name = m.name("name")
 	if p.Role == Member {
 		p.Sign, p.Seal = m.hex32("sign"), m.hex32("seal")
@@ -46,7 +46,7 @@ func (m *mapping) public(p *Public) {
 }
 
 // role parses the required field named key as a Role.
-func (m *mapping) role(key string) Role {
+func (m *yamlMap) role(key string) Role {
 	m.require(key)
 	return Role(m.choice(key, string(Member), string(Auditor), string(Operator)))
 }

@@ -15,7 +15,7 @@ import (
 const nearCeilingPercent = 90
 
 // ceilings reads the per-member form of max_accounts into s.Ceilings.
-func (m *mapping) ceilings(s *Session) {
+func (m *yamlMap) ceilings(s *Session) {
 	s.Ceilings = make(map[string]int)
 	for _, entry := range entries(m.fields["max_accounts"]) {
 		name, _ := scalarText(entry.Key)

@@ -29,7 +29,7 @@ func parseCodes(file string, data []byte) (codes, error) {
 }
 
 // banks reads the optional banks field, which maps bank codes to bank names.
-func (m *mapping) banks() map[string]string {
+func (m *yamlMap) banks() map[string]string {
 	if !m.has("banks") {
 		return nil
 	}

@@ -38,7 +38,7 @@ var currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
 func IsCurrencyCode(text string) bool { return currencyCode.MatchString(text) }
 
 // currency reads the optional currency field, a three-letter code.
-func (m *mapping) currency() string {
+func (m *yamlMap) currency() string {
 	code := FoldValue(m.textOr("currency", ""))
 	if code != "" && !IsCurrencyCode(code) {
 		m.refuse("currency", "expected a three-letter code, such as EUR")
@@ -47,7 +47,7 @@ func (m *mapping) currency() string {
 }
 
 // rates reads the optional rates field, which maps currencies to exchange rates.
-func (m *mapping) rates() map[string]Rate {
+func (m *yamlMap) rates() map[string]Rate {
 	if !m.has("rates") {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (m *mapping) rates() map[string]Rate {
 }
 
 // agreedRates reads an invitation's exchange rates and adds a rate of 1 for the base currency.
-func (m *mapping) agreedRates(base string) map[string]Rate {
+func (m *yamlMap) agreedRates(base string) map[string]Rate {
 	if base == "" {
 		m.forbid("needs a base currency, such as currency: EUR", "rates")
 		return nil

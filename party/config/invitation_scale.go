@@ -17,7 +17,7 @@ func CheckMeanScore(mean float64) error {
 }
 
 // meanScore reads the field mean_score.
-func (m *mapping) meanScore(s *Session) {
+func (m *yamlMap) meanScore(s *Session) {
 	if !s.propagate.Neighbourhood {
 		m.refuse("mean_score", "only the method neighbourhood uses scaled scores: remove the line")
 	}

@@ -57,7 +57,7 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 
 // monthTerms reads the session fields that are not part of the manifest: ceilings, mean_score and
 // start_by.
-func (m *mapping) monthTerms(s *Session) {
+func (m *yamlMap) monthTerms(s *Session) {
 	if len(entries(m.fields["max_accounts"])) > 0 {
 		m.ceilings(s)
 	}

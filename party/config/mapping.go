@@ -149,7 +149,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 
 // dismissed reads the optional "dismiss" field, which lists warnings about table structure to
 // suppress.
-func (m *mapping) dismissed() []string {
+func (m *yamlMap) dismissed() []string {
 	if !m.has("dismiss") {
 		return nil
 	}
@@ -163,7 +163,7 @@ func (m *mapping) dismissed() []string {
 }
 
 // mapFormat reads the file format settings, such as the encoding and delimiter.
-func (m *mapping) mapFormat(described *Map) {
+func (m *yamlMap) mapFormat(described *Map) {
 	described.Encoding, described.Sheet = m.textOr("encoding", ""), m.textOr("sheet", "")
 	m.check("encoding", tabular.CheckEncoding(described.Encoding))
 	if m.has("decimal") {
@@ -185,7 +185,7 @@ func (m *mapping) mapFormat(described *Map) {
 }
 
 // mapRows reads the settings for interpreting transaction rows: columns, signs, filters and cash.
-func (m *mapping) mapRows(described *Map) {
+func (m *yamlMap) mapRows(described *Map) {
 	c := m.mapTransactions()
 	described.Transactions = c
 	if (c.SourceBank == "") != (c.DestinationBank == "") {
@@ -208,7 +208,7 @@ func (m *mapping) mapRows(described *Map) {
 }
 
 // mapTransactions reads the column names of a payment list or an account statement.
-func (m *mapping) mapTransactions() TransactionColumns {
+func (m *yamlMap) mapTransactions() TransactionColumns {
 	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
 		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time",
 		"time_of_day", "kind", "label", "count", "id")
@@ -252,7 +252,7 @@ func (m *mapping) mapTransactions() TransactionColumns {
 }
 
 // idColumns reads the optional "id" field, which names one or two columns.
-func (m *mapping) idColumns() (id, part string) {
+func (m *yamlMap) idColumns() (id, part string) {
 	if _, list := m.fields["id"].(*ast.SequenceNode); !list {
 		return m.textOr("id", ""), ""
 	}
@@ -262,7 +262,7 @@ func (m *mapping) idColumns() (id, part string) {
 }
 
 // mapBookings reads the settings for amount signs, reversals and row filters.
-func (m *mapping) mapBookings(described *Map) {
+func (m *yamlMap) mapBookings(described *Map) {
 	c := described.Transactions
 	if m.has("negative") {
 		described.Negative = Negative(m.choice("negative", "reversal", "debit", "credit"))
@@ -288,7 +288,7 @@ func (m *mapping) mapBookings(described *Map) {
 }
 
 // conditions reads an optional field that maps each column to a value or a list of values.
-func (m *mapping) conditions(key string) (all []Condition) {
+func (m *yamlMap) conditions(key string) (all []Condition) {
 	if !m.has(key) {
 		return nil
 	}
@@ -313,7 +313,7 @@ func (m *mapping) conditions(key string) (all []Condition) {
 }
 
 // mapMoney reads the currency, exchange rate and score settings.
-func (m *mapping) mapMoney(described *Map) {
+func (m *yamlMap) mapMoney(described *Map) {
 	described.Rates, described.Currency = m.rates(), m.currency()
 	stated := described.Currency != "" ||
 		slices.ContainsFunc(described.Sources, func(s Source) bool { return s.Currency != "" })
@@ -340,7 +340,7 @@ const maxPairs = 10_000
 
 // anyKeys reads a YAML mapping with up to limit user-defined keys, and returns it along with the
 // keys.
-func (m *mapping) anyKeys(key string, limit int) (*mapping, []string) {
+func (m *yamlMap) anyKeys(key string, limit int) (*yamlMap, []string) {
 	all := entries(m.fields[key])
 	switch {
 	case len(all) == 0:
@@ -360,7 +360,7 @@ func (m *mapping) anyKeys(key string, limit int) (*mapping, []string) {
 
 // pairs reads a string-to-string mapping and calls add for each entry. If add returns an error, the
 // entry is reported as invalid.
-func (m *mapping) pairs(key string, add func(key, value string) error) {
+func (m *yamlMap) pairs(key string, add func(key, value string) error) {
 	table, keys := m.anyKeys(key, maxPairs)
 	for _, key := range keys {
 		if value := table.text(key); m.doc.err == nil {
@@ -370,7 +370,7 @@ func (m *mapping) pairs(key string, add func(key, value string) error) {
 }
 
 // set reads an optional list of strings into a set, normalizing them with FoldValue.
-func (m *mapping) set(key string) map[string]bool {
+func (m *yamlMap) set(key string) map[string]bool {
 	set := make(map[string]bool)
 	if m.has(key) {
 		m.texts(key, maxPairs, func(text string) error { set[FoldValue(text)] = true; return nil })

@@ -27,7 +27,7 @@ var (
 
 // mapSources reads the "sources" list. Sources do not inherit the top-level layout, so top-level
 // keys that would have no effect are rejected.
-func (m *mapping) mapSources(described *Map) {
+func (m *yamlMap) mapSources(described *Map) {
 	if !m.has("sources") {
 		return
 	}
@@ -54,7 +54,7 @@ func (m *mapping) mapSources(described *Map) {
 }
 
 // checkSourceTimes rejects top-level time settings that are incompatible with the sources.
-func (m *mapping) checkSourceTimes(described *Map) {
+func (m *yamlMap) checkSourceTimes(described *Map) {
 	for _, s := range described.Sources {
 		if described.Time.Layout == "" {
 			m.refuse("time", needsDates)
@@ -66,7 +66,7 @@ func (m *mapping) checkSourceTimes(described *Map) {
 }
 
 // patterns reads an optional field holding one path pattern or a list of them.
-func (m *mapping) patterns(key string) []string {
+func (m *yamlMap) patterns(key string) []string {
 	if !m.has(key) {
 		return nil
 	}

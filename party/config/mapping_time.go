@@ -40,7 +40,7 @@ type Time struct {
 }
 
 // mapTime reads the top-level "time" section.
-func (m *mapping) mapTime(described *Map) {
+func (m *yamlMap) mapTime(described *Map) {
 	t := &described.Time
 	if !m.has("time") && described.Sources == nil {
 		if described.Transactions.Time != "" && m.doc.err == nil {
@@ -78,7 +78,7 @@ func (m *mapping) mapTime(described *Map) {
 
 // mapTimeLayout reads the layout from the "time" section f. It returns false if the time column
 // already holds period numbers.
-func (m *mapping) mapTimeLayout(f *mapping, described *Map) bool {
+func (m *yamlMap) mapTimeLayout(f *yamlMap, described *Map) bool {
 	t := &described.Time
 	if described.Transactions.Time == "" {
 		m.refuse("time", "also set transactions.time to the time column")
@@ -108,7 +108,7 @@ func (m *mapping) mapTimeLayout(f *mapping, described *Map) bool {
 }
 
 // mapDate reads an optional date field.
-func (m *mapping) mapDate(key string, t *Time) time.Time {
+func (m *yamlMap) mapDate(key string, t *Time) time.Time {
 	if !m.has(key) {
 		return time.Time{}
 	}
@@ -120,7 +120,7 @@ func (m *mapping) mapDate(key string, t *Time) time.Time {
 }
 
 // mapZone reads an optional time zone field. It rejects "Local", which differs between machines.
-func (m *mapping) mapZone(key string, t *Time) *time.Location {
+func (m *yamlMap) mapZone(key string, t *Time) *time.Location {
 	if !m.has(key) {
 		return nil
 	}

@@ -149,7 +149,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 }
 
 // servers reads the "servers" and "allow_non_tls" fields.
-func (m *mapping) servers() (servers []string, allowNonTLS bool) {
+func (m *yamlMap) servers() (servers []string, allowNonTLS bool) {
 	allowNonTLS = m.flag("allow_non_tls")
 	servers = m.texts("servers", maxServers, func(text string) error { return CheckServer(text, allowNonTLS) })
 	if slices.ContainsFunc(servers, func(s string) bool { return isWebSocket(s) != isWebSocket(servers[0]) }) {
@@ -172,7 +172,7 @@ func CheckServer(address string, allowNonTLS bool) error {
 }
 
 // passphrase reads the optional, mutually exclusive fields passphrase_file and passphrase_command.
-func (m *mapping) passphrase() Passphrase {
+func (m *yamlMap) passphrase() Passphrase {
 	p := Passphrase{File: m.pathOr("passphrase_file")}
 	if m.has("passphrase_command") {
 		p.Command = m.texts("passphrase_command", maxArguments, func(string) error { return nil })
@@ -184,7 +184,7 @@ func (m *mapping) passphrase() Passphrase {
 }
 
 // path reads a path field, resolving a relative path against the configuration file's folder.
-func (m *mapping) path(key string) string {
+func (m *yamlMap) path(key string) string {
 	path := m.text(key)
 	if seedPattern.MatchString(path) { // a seed used as a path would leak into error messages
 		m.refuse(key, "this is a secret seed: write the path of its file")
@@ -196,7 +196,7 @@ func (m *mapping) path(key string) string {
 }
 
 // pathOr is like path but returns "" if the field is missing.
-func (m *mapping) pathOr(key string) string {
+func (m *yamlMap) pathOr(key string) string {
 	if !m.has(key) {
 		return ""
 	}

@@ -25,7 +25,7 @@ type Monthly struct {
 const MaxAlerts = 5000
 
 // monthly reads the "monthly" section of a party's configuration.
-func (m *mapping) monthly() *Monthly {
+func (m *yamlMap) monthly() *Monthly {
 	settings := &Monthly{
 		Exports: m.path("exports"), Mapping: m.path("mapping"), Labels: resolveLabelFile(m.path("labels")),
 		Learn:       m.flag("learn"),
@@ -46,7 +46,7 @@ func (m *mapping) monthly() *Monthly {
 
 // loadInvitation loads the file named by the "invitation" field, which supplies p's consortium and
 // its default servers, log and CA.
-func (m *mapping) loadInvitation(p *Party) {
+func (m *yamlMap) loadInvitation(p *Party) {
 	m.forbid("the invitation already defines the consortium: remove the line", "consortium")
 	m.forbid("the invitation decides this for all parties: remove the line", "shared_account")
 	p.Consortium = m.path("invitation")

@@ -43,7 +43,7 @@ func checkWorkersServer(text string) error {
 
 // workers reads the "workers" section. It rejects the consortium's servers, listed in logServers,
 // because the jobs sent to workers reveal the bank's data.
-func (m *mapping) workers(logServers []string) *Workers {
+func (m *yamlMap) workers(logServers []string) *Workers {
 	w := &Workers{CA: m.pathOr("ca"), Credentials: m.path("credentials")}
 	w.Servers = m.texts("servers", maxServers, func(server string) error {
 		if slices.ContainsFunc(logServers, func(s string) bool { return strings.EqualFold(s, server) }) {

@@ -168,7 +168,7 @@ func (id *Identity) marshal() []byte {
 const maxAccess = 1_000_000
 
 // access reads Identity.Access: either 64 hex digits or a legacy number, where 0 means unset.
-func (m *mapping) access(key string) string {
+func (m *yamlMap) access(key string) string {
 	text := m.text(key)
 	switch {
 	case len(text) == 64:

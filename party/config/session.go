@@ -139,10 +139,10 @@ func ParseSession(file string, data []byte) (*Session, error) {
 }
 
 // count32 reads a uint32 field. The manifest's Validate method checks its range later.
-func (m *mapping) count32(key string) uint32 { return uint32(m.count(key, math.MaxUint32)) }
+func (m *yamlMap) count32(key string) uint32 { return uint32(m.count(key, math.MaxUint32)) }
 
 // count32Or is like count32 but returns fallback if the field is missing.
-func (m *mapping) count32Or(key string, fallback uint32) uint32 {
+func (m *yamlMap) count32Or(key string, fallback uint32) uint32 {
 	if !m.has(key) {
 		return fallback
 	}
@@ -150,7 +150,7 @@ func (m *mapping) count32Or(key string, fallback uint32) uint32 {
 }
 
 // keygen reads the session file's key generation parameters.
-func (m *mapping) keygen() schema.KeygenManifest {
+func (m *yamlMap) keygen() schema.KeygenManifest {
 	k := defaultKeygen()
 	k.KeyBits, k.Threshold = m.keySize()
 	k.Kappa = m.count32Or("kappa", k.Kappa)
@@ -161,7 +161,7 @@ func (m *mapping) keygen() schema.KeygenManifest {
 
 // keySize reads key_bits and threshold. A missing threshold is returned as 0, which selects the
 // consortium's threshold.
-func (m *mapping) keySize() (bits, threshold uint32) {
+func (m *yamlMap) keySize() (bits, threshold uint32) {
 	bits = m.count32Or("key_bits", DefaultKeyBits)
 	threshold = m.count32Or("threshold", 0)
 	if m.has("threshold") && schema.ValidateThreshold(int(threshold), schema.MaxMembers) != nil {
@@ -171,7 +171,7 @@ func (m *mapping) keySize() (bits, threshold uint32) {
 }
 
 // propagate reads the session file's propagation parameters into p and validates them.
-func (m *mapping) propagate(p *schema.PropagateManifest) {
+func (m *yamlMap) propagate(p *schema.PropagateManifest) {
 	if p.OwnKey() {
 		m.forbid("a session of version 3 generates its own key: remove the line", "key_session")
 		p.KeySession = ""
@@ -229,7 +229,7 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 
 // deltas returns the damping factor for each iteration. The "delta" field is a number, a list of
 // numbers, or a mapping with keys a and b, meaning a/(i+1)^b in iteration i.
-func (m *mapping) deltas() []float64 {
+func (m *yamlMap) deltas() []float64 {
 	if !m.require("delta") {
 		return nil
 	}
@@ -260,7 +260,7 @@ func (m *mapping) deltas() []float64 {
 
 // iterations reads the "iterations" field. listed is the length of the "delta" list, or 0 if delta
 // is not a list. Given a list, the field is optional but must match its length.
-func (m *mapping) iterations(listed int) int {
+func (m *yamlMap) iterations(listed int) int {
 	if listed > 0 && !m.has("iterations") {
 		return listed
 	}
@@ -276,14 +276,14 @@ func (m *mapping) iterations(listed int) int {
 }
 
 // decimal validates a decimal number field and returns its text.
-func (m *mapping) decimal(key string) string {
+func (m *yamlMap) decimal(key string) string {
 	text := m.text(key)
 	m.check(key, checkDecimal(text))
 	return text
 }
 
 // share reads a fraction or percentage and returns it in units of 1/schema.ShareUnit.
-func (m *mapping) share(key string) uint32 {
+func (m *yamlMap) share(key string) uint32 {
 	text, percent := strings.CutSuffix(m.text(key), "%")
 	x, err := fixed.ParseDecimal(strings.TrimSpace(text))
 	if percent {
@@ -318,7 +318,7 @@ func (s *Session) validate() error {
 		k.Threshold = max(k.Threshold, 1)
 		return k.Validate(schema.MaxMembers)
 	}
-	err := propagate.ScorePacking(s.propagate).Validate() // mapping.propagate already validated the manifest
+	err := propagate.ScorePacking(s.propagate).Validate() // yamlMap.propagate already validated the manifest
 	if err == nil && s.propagate.OwnKey() {
 		_, err = propagate.PerCiphertext(s.propagate, int(s.propagate.KeyBits))
 	}

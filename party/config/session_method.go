@@ -33,7 +33,7 @@ func useAlerts(p *schema.PropagateManifest, share uint32) {
 }
 
 // method reads the fields method, periods, alert_share, min_amount, noise and open_share into p.
-func (m *mapping) method(p *schema.PropagateManifest) {
+func (m *yamlMap) method(p *schema.PropagateManifest) {
 	if !schema.VersionFeatures(p.Version).Extended {
 		m.forbid("this needs version: 2 at the top of the file",
 			"max_unmatched", "method", "min_amount", "noise", "open_share")

@@ -88,7 +88,7 @@ func cutMonth(path string, now time.Time) (file, month string) {
 var afterMonth = regexp.MustCompile(`^([0-9]{1,3})d after ([0-9]{4}-[0-9]{2})$`)
 
 // deadline reads a timestamp, or a number of days after the end of a month.
-func (m *mapping) deadline(key string) time.Time {
+func (m *yamlMap) deadline(key string) time.Time {
 	found := afterMonth.FindStringSubmatch(m.text(key))
 	if found == nil {
 		return m.instant(key)

@@ -32,9 +32,9 @@ type document struct {
 	err        error
 }
 
-// mapping is a YAML mapping with typed accessors for its fields. After an error, the accessors
+// yamlMap is a YAML mapping with typed accessors for its fields. After an error, the accessors
 // return zero or unvalidated values.
-type mapping struct {
+type yamlMap struct {
 	doc    *document
 	prefix string // prepended to field names in errors, such as "members[2]."
 	token  *token.Token
@@ -43,16 +43,16 @@ type mapping struct {
 
 // parse returns a file's top-level mapping. It allows only the given keys and "version", which must
 // be 1.
-func parse(file string, data []byte, keys ...string) *mapping {
+func parse(file string, data []byte, keys ...string) *yamlMap {
 	return open(&document{file: file}, data, keys)
 }
 
 // parseSecret is like parse, but keeps the file's content out of errors.
-func parseSecret(file string, data []byte, keys ...string) *mapping {
+func parseSecret(file string, data []byte, keys ...string) *yamlMap {
 	return open(&document{file: file, secret: true}, data, keys)
 }
 
-func open(doc *document, data []byte, keys []string) *mapping {
+func open(doc *document, data []byte, keys []string) *yamlMap {
 	top, err := parseYAML(doc.file, data, cmp.Or(doc.limits, fileLimits))
 	if err == nil {
 		err = checkKind(doc.file, top, keys)
@@ -61,7 +61,7 @@ func open(doc *document, data []byte, keys []string) *mapping {
 	}
 	if err != nil {
 		doc.err = err
-		return &mapping{doc: doc}
+		return &yamlMap{doc: doc}
 	}
 	m := doc.mapping("", top, append([]string{"version"}, keys...))
 	keysErr := doc.err // set aside, so that an unsupported version is reported first
@@ -81,8 +81,8 @@ func open(doc *document, data []byte, keys []string) *mapping {
 }
 
 // mapping converts node to a mapping, allowing only the given keys.
-func (d *document) mapping(name string, node ast.Node, keys []string) *mapping {
-	m := &mapping{doc: d, token: node.GetToken(), fields: map[string]ast.Node{}}
+func (d *document) mapping(name string, node ast.Node, keys []string) *yamlMap {
+	m := &yamlMap{doc: d, token: node.GetToken(), fields: map[string]ast.Node{}}
 	if name != "" {
 		m.prefix = name + "."
 	}
@@ -137,10 +137,10 @@ func (d *document) fail(at *token.Token, why string) {
 }
 
 // has reports whether the field is present.
-func (m *mapping) has(key string) bool { return m.fields[key] != nil }
+func (m *yamlMap) has(key string) bool { return m.fields[key] != nil }
 
 // require reports whether the field is present, and records an error if not.
-func (m *mapping) require(key string) bool {
+func (m *yamlMap) require(key string) bool {
 	switch {
 	case m.has(key):
 		return true
@@ -154,14 +154,14 @@ func (m *mapping) require(key string) bool {
 }
 
 // refuse records an error explaining why the field is invalid.
-func (m *mapping) refuse(key, why string) {
+func (m *yamlMap) refuse(key, why string) {
 	if m.require(key) { // an absent field is reported as missing instead
 		m.doc.fail(m.fields[key].GetToken(), m.prefix+key+": "+why)
 	}
 }
 
 // forbid records an error with the message why if any of the given keys is present.
-func (m *mapping) forbid(why string, keys ...string) {
+func (m *yamlMap) forbid(why string, keys ...string) {
 	for _, key := range keys {
 		if m.has(key) {
 			m.refuse(key, why)
@@ -171,7 +171,7 @@ func (m *mapping) forbid(why string, keys ...string) {
 
 // check records err, if non-nil, as an error in the field named key. Secret files get a generic
 // message, since err may quote the value.
-func (m *mapping) check(key string, err error) {
+func (m *yamlMap) check(key string, err error) {
 	switch {
 	case err == nil:
 	case m.doc.secret:
@@ -182,7 +182,7 @@ func (m *mapping) check(key string, err error) {
 }
 
 // text returns a required field as a single-line string.
-func (m *mapping) text(key string) string {
+func (m *yamlMap) text(key string) string {
 	if !m.require(key) {
 		return ""
 	}
@@ -190,7 +190,7 @@ func (m *mapping) text(key string) string {
 }
 
 // scalar validates and returns the text of node. key names the field in errors.
-func (m *mapping) scalar(key string, node ast.Node) string {
+func (m *yamlMap) scalar(key string, node ast.Node) string {
 	text, ok := scalarText(node)
 	why := ""
 	switch _, null := node.(*ast.NullNode); {
@@ -212,7 +212,7 @@ func (m *mapping) scalar(key string, node ast.Node) string {
 }
 
 // textOr is like text, but returns fallback if the field is missing.
-func (m *mapping) textOr(key, fallback string) string {
+func (m *yamlMap) textOr(key, fallback string) string {
 	if !m.has(key) {
 		return fallback
 	}
@@ -220,7 +220,7 @@ func (m *mapping) textOr(key, fallback string) string {
 }
 
 // choice returns a field that must be one of values. The default is values[0].
-func (m *mapping) choice(key string, values ...string) string {
+func (m *yamlMap) choice(key string, values ...string) string {
 	text := m.textOr(key, values[0])
 	if !slices.Contains(values, text) {
 		m.refuse(key, "choose one of "+strings.Join(values, ", "))
@@ -229,24 +229,24 @@ func (m *mapping) choice(key string, values ...string) string {
 }
 
 // flag parses a boolean field, which defaults to false.
-func (m *mapping) flag(key string) bool { return m.choice(key, "false", "true") == "true" }
+func (m *yamlMap) flag(key string) bool { return m.choice(key, "false", "true") == "true" }
 
 // name parses a field as a party name.
-func (m *mapping) name(key string) string {
+func (m *yamlMap) name(key string) string {
 	name := m.text(key)
 	m.check(key, schema.ValidateName(name))
 	return name
 }
 
 // session parses a field as a session ID.
-func (m *mapping) session(key string) string {
+func (m *yamlMap) session(key string) string {
 	id := m.text(key)
 	m.check(key, schema.ValidateSession(id))
 	return id
 }
 
 // count parses a field as an integer from 0 to limit.
-func (m *mapping) count(key string, limit uint64) uint64 {
+func (m *yamlMap) count(key string, limit uint64) uint64 {
 	text := m.text(key)
 	number, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || number > limit || strconv.FormatUint(number, 10) != text {
@@ -257,7 +257,7 @@ func (m *mapping) count(key string, limit uint64) uint64 {
 }
 
 // hex32 parses a field as 64 lower-case hexadecimal digits.
-func (m *mapping) hex32(key string) (value Hex32) {
+func (m *yamlMap) hex32(key string) (value Hex32) {
 	text := m.text(key)
 	n, err := hex.Decode(value[:], []byte(text[:min(len(text), 2*len(value))]))
 	if err != nil || n != len(value) || value.String() != text {
@@ -268,7 +268,7 @@ func (m *mapping) hex32(key string) (value Hex32) {
 }
 
 // number parses a field as a big integer in hexadecimal.
-func (m *mapping) number(key string) *big.Int {
+func (m *yamlMap) number(key string) *big.Int {
 	number, err := parseNumber(m.text(key))
 	if err != nil {
 		m.refuse(key, err.Error())
@@ -277,7 +277,7 @@ func (m *mapping) number(key string) *big.Int {
 }
 
 // numbers parses a field as a list of 1 to limit hexadecimal integers.
-func (m *mapping) numbers(key string, limit int) []*big.Int {
+func (m *yamlMap) numbers(key string, limit int) []*big.Int {
 	var numbers []*big.Int
 	m.texts(key, limit, func(text string) error {
 		number, err := parseNumber(text)
@@ -296,7 +296,7 @@ func parseNumber(text string) (*big.Int, error) {
 }
 
 // instant parses a field as an RFC 3339 time, with optional seconds, and returns it in UTC.
-func (m *mapping) instant(key string) time.Time {
+func (m *yamlMap) instant(key string) time.Time {
 	text := m.text(key)
 	text = strings.Replace(text, " ", "T", 1)
 	at, err := time.Parse(time.RFC3339, text)
@@ -312,7 +312,7 @@ func (m *mapping) instant(key string) time.Time {
 }
 
 // duration parses a field as a duration from 0 to limit.
-func (m *mapping) duration(key string, limit time.Duration) time.Duration {
+func (m *yamlMap) duration(key string, limit time.Duration) time.Duration {
 	text := m.text(key)
 	d, err := time.ParseDuration(text)
 	if err != nil || d < 0 || d > limit {
@@ -322,7 +322,7 @@ func (m *mapping) duration(key string, limit time.Duration) time.Duration {
 }
 
 // nodes returns the elements of a list field, whose length must be 1 to limit.
-func (m *mapping) nodes(key string, limit int) []ast.Node {
+func (m *yamlMap) nodes(key string, limit int) []ast.Node {
 	if !m.require(key) {
 		return nil
 	}
@@ -339,7 +339,7 @@ func (m *mapping) nodes(key string, limit int) []ast.Node {
 }
 
 // texts parses a field as a list of 1 to limit strings, checking each with validate.
-func (m *mapping) texts(key string, limit int, validate func(string) error) []string {
+func (m *yamlMap) texts(key string, limit int, validate func(string) error) []string {
 	var texts []string
 	for i, node := range m.nodes(key, limit) {
 		element := fmt.Sprintf("%s[%d]", key, i)
@@ -355,16 +355,16 @@ func (m *mapping) texts(key string, limit int, validate func(string) error) []st
 }
 
 // mapping parses a field as a nested mapping, allowing only the given keys.
-func (m *mapping) mapping(key string, keys ...string) *mapping {
+func (m *yamlMap) mapping(key string, keys ...string) *yamlMap {
 	if !m.require(key) {
-		return &mapping{doc: m.doc}
+		return &yamlMap{doc: m.doc}
 	}
 	return m.doc.mapping(m.prefix+key, m.fields[key], keys)
 }
 
 // mappings parses a field as a list of 1 to limit mappings, allowing only the given keys.
-func (m *mapping) mappings(key string, limit int, keys ...string) []*mapping {
-	var all []*mapping
+func (m *yamlMap) mappings(key string, limit int, keys ...string) []*yamlMap {
+	var all []*yamlMap
 	for i, node := range m.nodes(key, limit) {
 		all = append(all, m.doc.mapping(fmt.Sprintf("%s%s[%d]", m.prefix, key, i), node, keys))
 	}
@@ -374,7 +374,7 @@ func (m *mapping) mappings(key string, limit int, keys ...string) []*mapping {
 // verdict returns the first error recorded while parsing. If there is none, it returns err prefixed
 // with the file name, or nil if err is nil. For a secret file, callers must pass nil, since an
 // error could quote a value.
-func (m *mapping) verdict(err error) error {
+func (m *yamlMap) verdict(err error) error {
 	switch {
 	case m.doc.err != nil:
 		return m.doc.err

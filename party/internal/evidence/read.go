@@ -18,9 +18,9 @@ type Reader struct {
 	Log  bus.Log
 	Name string // name of the reading party (see [MayRead]); if empty, only broadcast parts are read
 
-	// Patience is the total time left to wait for missing parts, which a lagging replica may not
+	// Timeout is the total time left to wait for missing parts, which a lagging replica may not
 	// have yet. All parts share this budget, because any member can list parts that do not exist.
-	Patience time.Duration
+	Timeout time.Duration
 
 	// Terms, if non-nil, are the terms of the session's month, which [Write] includes in the file.
 	Terms *Terms
@@ -105,11 +105,11 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 	})
 }
 
-// await polls for a missing part until it appears or r.Patience is used up.
+// await polls for a missing part until it appears or r.Timeout is used up.
 func (r *Reader) await(ctx context.Context, subject string) ([]byte, error) {
 	const pause = 50 * time.Millisecond
-	for r.Patience > 0 {
-		r.Patience -= pause
+	for r.Timeout > 0 {
+		r.Timeout -= pause
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

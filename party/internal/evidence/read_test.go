@@ -99,12 +99,12 @@ func (l laggingLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	return l.Log.Get(ctx, subject)
 }
 
-// TestLaggingReplica checks that a reader retries missing parts if Patience is set.
+// TestLaggingReplica checks that a reader retries missing parts if Timeout is set.
 func TestLaggingReplica(t *testing.T) {
 	store, roster := logWithHead(t, refs(2, "all"), part("all", 0), part("all", 1))
 	for patience, want := range map[time.Duration]int{0: 1, time.Hour: 3} {
 		out := make(countingStore)
-		reader := evidence.Reader{Log: laggingLog{store.Open(nil), make(map[string]bool)}, Patience: patience}
+		reader := evidence.Reader{Log: laggingLog{store.Open(nil), make(map[string]bool)}, Timeout: patience}
 		if err := reader.Read(t.Context(), session(roster), out); err != nil || len(out) != want {
 			t.Errorf("%v, %v", out, err)
 		}

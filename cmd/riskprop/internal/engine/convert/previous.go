@@ -191,7 +191,7 @@ func isTrend(before, now []float64) bool {
 // other outcome's row count changed most.
 func (r *Record) causeOfRows(before *Record) (cause string) {
 	largest := -1.0
-	for fate, text := range []string{
+	for outcome, text := range []string{
 		outcomeRead:     "a file, sheet or partition is missing, or is there twice",
 		outcomeNetted:   "signs or reversals are written in another way",
 		outcomeFiltered: "a value under only or skip has changed",
@@ -199,8 +199,8 @@ func (r *Record) causeOfRows(before *Record) (cause string) {
 		outcomeUnused:   "accounts or amounts are empty, or their placeholders have changed",
 		outcomeRepeated: "an extract is there twice in place of another, or transactions.id has changed",
 	} {
-		change := math.Abs(float64(r.Rows[outcomeNames[fate]] - before.Rows[outcomeNames[fate]]))
-		if fate != outcomeKept && change > largest {
+		change := math.Abs(float64(r.Rows[outcomeNames[outcome]] - before.Rows[outcomeNames[outcome]]))
+		if outcome != outcomeKept && change > largest {
 			cause, largest = text, change
 		}
 	}

@@ -60,10 +60,10 @@ type Folder struct {
 // result builds the Result after the folders have been written.
 func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *Result {
 	j := n.journal
-	fates := &j.totals.outcomes
+	outcomes := &j.totals.outcomes
 	r := &Result{
-		Read:          fates[outcomeRead].rows,
-		Kept:          fates[outcomeKept].rows,
+		Read:          outcomes[outcomeRead].rows,
+		Kept:          outcomes[outcomeKept].rows,
 		FirstDay:      j.window.format(j.counted.First),
 		LastDay:       j.window.format(j.counted.Last),
 		HasDays:       j.window.hasDays(),
@@ -71,17 +71,17 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 		LeftOut:       j.leftOut,
 		Reversals:     j.reversals,
 		Mirrored:      j.netter.mirrored,
-		ExportedTwice: n.duplicates.exportedTwice(fates[outcomeRead].rows),
+		ExportedTwice: n.duplicates.exportedTwice(outcomes[outcomeRead].rows),
 		Notes:         n.review(banks, sums),
 		ControlSum:    j.totals.control.amount(),
 	}
 	if count := len(sums.payments); count > 0 {
 		r.Periods = sums.periodOf(sums.payments[count-1]) + 1
 	}
-	r.LeftOut.Filtered = fates[outcomeFiltered].rows
-	r.LeftOut.Repeated = fates[outcomeRepeated].rows
-	for fate, name := range j.totals.names() {
-		r.Totals = append(r.Totals, Total{name, fates[fate].rows, fates[fate].amount()})
+	r.LeftOut.Filtered = outcomes[outcomeFiltered].rows
+	r.LeftOut.Repeated = outcomes[outcomeRepeated].rows
+	for outcome, name := range j.totals.names() {
+		r.Totals = append(r.Totals, Total{name, outcomes[outcome].rows, outcomes[outcome].amount()})
 	}
 	if n.mapping.Sources != nil {
 		r.Sources = j.totals.sourceList(n.mapping.Sources)

@@ -113,7 +113,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 		if waits {
 			unused++
 		}
-		l := Log{LogConfig: describe(v, log, current), State: Due, Open: open, Past: log.Over(now)}
+		l := Log{LogConfig: describeFromInvitation(v, log, current), State: Due, Open: open, Past: log.Over(now)}
 		l.Previous, l.NewQuota, l.Replaced = previous, quota, log.Replaced
 		l.Ahead = log.From > current && i > 0
 		if f.exists(log) {
@@ -211,10 +211,10 @@ func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.St
 	return jet.Stored{}, FirstQuota
 }
 
-// describe returns the configuration for log. A member gets streams unless it left more than a year
-// ago. For a past log, that year is counted back from the log's end. The auditor and all current
-// and future members get read access.
-func describe(v *config.Invitation, log config.Log, current string) jet.LogConfig {
+// describeFromInvitation returns the configuration for log. A member gets streams unless it left
+// more than a year ago. For a past log, that year is counted back from the log's end. The auditor
+// and all current and future members get read access.
+func describeFromInvitation(v *config.Invitation, log config.Log, current string) jet.LogConfig {
 	described := jet.LogConfig{Name: log.Name, Members: log.Members}
 	since := dates.AddMonths(min(cmp.Or(log.Until, current), current), -12)
 	var recent []string

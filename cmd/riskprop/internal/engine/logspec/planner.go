@@ -121,7 +121,7 @@ func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consort
 	for _, named := range logs {
 		if named.Name == p.Log && !named.Replaced && len(logs) > 1 {
 			stored, err := r.handle.Logs(ctx)
-			log.LogConfig = describe(p.Invitation, named, dates.Month(now))
+			log.LogConfig = describeFromInvitation(p.Invitation, named, dates.Month(now))
 			log.Previous, log.NewQuota = inherited(logs, stored)
 			return log, err
 		}

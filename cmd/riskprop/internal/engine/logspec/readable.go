@@ -35,5 +35,5 @@ func MayRead(p *config.Party, log config.Log, now time.Time) bool {
 	if p.Name == c.Operator.Name || slices.Contains(log.Members, p.Name) {
 		return true
 	}
-	return slices.Contains(describe(p.Invitation, log, dates.Month(now)).Auditors, p.Name)
+	return slices.Contains(describeFromInvitation(p.Invitation, log, dates.Month(now)).Auditors, p.Name)
 }

@@ -49,10 +49,10 @@ const serverTimeout = 30 * time.Second
 
 // Run backs up each log to a new folder, which appears atomically once it is complete.
 func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, o.Config, func(s *site) error { return o.backupAll(ctx, s) })
+	return withState(u, logger, o.Config, func(s *commandState) error { return o.backupAll(ctx, s) })
 }
 
-func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
+func (o BackupOptions) backupAll(ctx context.Context, s *commandState) error {
 	if err := s.dial(ctx, serverTimeout); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
 		return err
 	}
 	logs, err := s.expected(ctx)
-	err = errors.Join(err, s.each(ctx, logs, func(s *site, log logspec.Log) error {
+	err = errors.Join(err, s.each(ctx, logs, func(s *commandState, log logspec.Log) error {
 		// Even with --without-common, try a full backup first if the log appears to be readable.
 		if o.WithoutCommon && log.Stored != nil && log.Stored.Err == nil {
 			err := BackupOptions{Out: o.Out}.backup(ctx, s, log)
@@ -76,7 +76,7 @@ func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
 	return err
 }
 
-func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) error {
+func (o BackupOptions) backup(ctx context.Context, s *commandState, log logspec.Log) error {
 	partial, release, err := beginBackup(string(o.Out), s.log.Name)
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) err
 // compare checks that the backup in folder contains the heads (signed end-of-turn records) of the
 // log's earlier backups. An unreadable earlier backup just causes a warning. With --keep, compare
 // first prunes old backups.
-func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash string) (err error) {
+func (o BackupOptions) compare(ctx context.Context, s *commandState, folder, trash string) (err error) {
 	if o.Keep > 0 {
 		err = s.prune(ctx, folder, trash, o.Keep)
 	}
@@ -160,7 +160,7 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 }
 
 // save writes a backup of the log to folder, and passes each saved record to x for checking.
-func (s *site) save(ctx context.Context, x *inspector, folder string, withoutCommon bool) (*manifest, error) {
+func (s *commandState) save(ctx context.Context, x *inspector, folder string, withoutCommon bool) (*manifest, error) {
 	m := &manifest{Version: manifestVersion, Log: s.log.Name, Time: time.Now().UTC().Truncate(time.Millisecond)}
 	list := jet.SavedStreams
 	if withoutCommon {

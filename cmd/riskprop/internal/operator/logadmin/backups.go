@@ -53,7 +53,7 @@ func isBackup(folder string) bool {
 // missing backups.
 //
 // If the configuration names a single log without an end month, backedUp returns plan unchanged.
-func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, err error) {
+func (s *commandState) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, err error) {
 	if !s.several() {
 		return plan, nil
 	}
@@ -90,7 +90,7 @@ func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, er
 
 // logOfBackup returns the log in plan that the backup in folder belongs to, according to its
 // manifest.
-func (s *site) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, err error) {
+func (s *commandState) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, err error) {
 	for _, log := range plan {
 		var b *backup
 		b, err = s.forLog(log).readBackup(folder)
@@ -107,7 +107,7 @@ func (s *site) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, 
 }
 
 // warnOrphans warns of backups in folder whose logs are not on the servers.
-func (s *site) warnOrphans(ctx context.Context, folder string) {
+func (s *commandState) warnOrphans(ctx context.Context, folder string) {
 	all, _ := backupsByLog(folder) // the backup step has already reported an unreadable folder
 	delete(all, s.log.Name)        // if this log is missing, that has already been reported
 	if len(all) == 0 {
@@ -135,7 +135,7 @@ func (s *site) warnOrphans(ctx context.Context, folder string) {
 // currentBackup returns the path of the latest backup in folder if it passes "log check" and each
 // of its streams has the same record count and last timestamp as on the servers. Otherwise it
 // returns "".
-func (s *site) currentBackup(ctx context.Context, folder string, stored *jet.Stored) string {
+func (s *commandState) currentBackup(ctx context.Context, folder string, stored *jet.Stored) string {
 	all, _ := backups(folder, s.log.Name) // any error is reported when a new backup is made
 	if len(all) == 0 || stored.Err != nil {
 		return ""

@@ -30,20 +30,20 @@ type CheckOptions struct {
 // Run reads the logs or their backups in full and checks them with an [inspector]. If it finds
 // damage, the error wraps [ErrDamaged].
 func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, o.Config, func(s *site) error { return o.checkAll(ctx, s) })
+	return withState(u, logger, o.Config, func(s *commandState) error { return o.checkAll(ctx, s) })
 }
 
-func (o CheckOptions) checkAll(ctx context.Context, s *site) error {
+func (o CheckOptions) checkAll(ctx context.Context, s *commandState) error {
 	s.report.Result = "verified"
 	if err := o.Earlier.load(s); err != nil {
 		return err
 	}
 	logs, err := o.logs(ctx, s)
-	return errors.Join(err, s.each(ctx, logs, func(s *site, _ logspec.Log) error { return o.check(ctx, s) }))
+	return errors.Join(err, s.each(ctx, logs, func(s *commandState, _ logspec.Log) error { return o.check(ctx, s) }))
 }
 
 // logs returns the logs to check. It connects to the servers unless --from is set.
-func (o CheckOptions) logs(ctx context.Context, s *site) ([]logspec.Log, error) {
+func (o CheckOptions) logs(ctx context.Context, s *commandState) ([]logspec.Log, error) {
 	if o.From == "" {
 		if err := s.dial(ctx, serverTimeout); err != nil {
 			return nil, err
@@ -57,7 +57,7 @@ func (o CheckOptions) logs(ctx context.Context, s *site) ([]logspec.Log, error) 
 	return s.backedUp(string(o.From), plan)
 }
 
-func (o CheckOptions) check(ctx context.Context, s *site) error {
+func (o CheckOptions) check(ctx context.Context, s *commandState) error {
 	s.report.Result = "verified"
 	x := newInspector(s.UI, &s.report, s.rosters())
 	if o.From != "" {
@@ -77,7 +77,7 @@ func (o CheckOptions) check(ctx context.Context, s *site) error {
 
 // inspector returns a quiet inspector, which prints neither stream sizes nor warnings about
 // unverifiable heads.
-func (s *site) inspector() *inspector {
+func (s *commandState) inspector() *inspector {
 	x := newInspector(s.UI, &s.report, s.rosters())
 	x.quiet = true
 	return x
@@ -85,7 +85,7 @@ func (s *site) inspector() *inspector {
 
 // rosters returns the current roster, the former rosters listed in the invitation, and the rosters
 // loaded with --earlier.
-func (s *site) rosters() (rosters []*schema.Roster) {
+func (s *commandState) rosters() (rosters []*schema.Roster) {
 	for _, file := range s.consortia() {
 		for _, c := range file.All() {
 			rosters = append(rosters, c.Roster())
@@ -96,7 +96,7 @@ func (s *site) rosters() (rosters []*schema.Roster) {
 
 // check verifies the replicas of the live log, and then inspects a snapshot of each stream, as a
 // backup does.
-func (s *site) check(ctx context.Context, x *inspector) error {
+func (s *commandState) check(ctx context.Context, x *inspector) error {
 	if err := jet.CheckSnapshots(s.connection); err != nil {
 		return err
 	}

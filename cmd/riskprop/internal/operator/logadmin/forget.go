@@ -82,7 +82,7 @@ const (
 
 // forgetter holds the state of one invocation of the forget command.
 type forgetter struct {
-	*site
+	*commandState
 	ForgetOptions
 	months config.Forgotten
 	result forgetReport
@@ -92,13 +92,13 @@ type forgetter struct {
 // those months' logs, that is, consents to their deletion. The operator deletes the released logs.
 // The auditor saves the logs' heads and deletes nothing.
 func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	s, err := loadSite(u, logger, o.Config)
+	s, err := loadState(u, logger, o.Config)
 	if err != nil {
 		return err
 	}
 	defer func() { s.done() }()
 	dryRun := !o.Yes && (o.Before != "" || len(o.Hold)+len(o.Lift) == 0)
-	f := forgetter{site: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
+	f := forgetter{commandState: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
 		result: forgetReport{Party: s.party.Name, DryRun: dryRun, Held: []string{}, Logs: []logOutcome{}}}
 	for _, month := range o.Except {
 		f.months.Except = append(f.months.Except, string(month))
@@ -124,9 +124,9 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return u.Report(f.result)
 }
 
-func (s *site) isOperator() bool { return s.party.Name == s.consortium.Operator.Name }
+func (s *commandState) isOperator() bool { return s.party.Name == s.consortium.Operator.Name }
 
-func (s *site) isAuditor() bool {
+func (s *commandState) isAuditor() bool {
 	return !s.isOperator() && s.party.Data == "" && s.party.Scores == "" && !s.isMember(s.party.Name)
 }
 
@@ -208,7 +208,7 @@ func (f *forgetter) erase() (err error) {
 }
 
 // isMember reports whether a bank is a member in the current month.
-func (s *site) isMember(name string) bool {
+func (s *commandState) isMember(name string) bool {
 	members := s.consortium.Invited(currentMonth())
 	return members != nil && slices.Contains(members.Roster().Names(), name)
 }

@@ -210,7 +210,7 @@ func (f *forgetter) deleteBackups(ctx context.Context, folder string, outcome *l
 }
 
 // warnCopies warns of the log's backups in folder that were manually copied or renamed.
-func (s *site) warnCopies(folder string) {
+func (s *commandState) warnCopies(folder string) {
 	own, _ := backups(folder, s.log.Name) // deleteBackups reports any error
 	own = append(own, partialFolder(folder, s.log.Name))
 	entries, _ := os.ReadDir(folder)
@@ -230,14 +230,14 @@ func (s *site) warnCopies(folder string) {
 // checkSaved returns an error if the backup in folder has a head that is missing from the log's
 // saved heads file, as can happen after a restore. Such a backup differs from the log that the
 // members agreed to delete.
-func (s *site) checkSaved(ctx context.Context, folder string) error {
+func (s *commandState) checkSaved(ctx context.Context, folder string) error {
 	path := s.party.HeadsFile(s.log.Name)
 	saved, err := archive.Open(path, nil)
 	if err != nil {
 		return err
 	}
 	defer saved.Close() // read-only, so a close error loses no data
-	return history{site: s, headsOnly: true}.records(ctx, folder, func(_ string, r bus.Record) error {
+	return history{commandState: s, headsOnly: true}.records(ctx, folder, func(_ string, r bus.Record) error {
 		data, _ := saved.Get(ctx, r.Subject) // a missing record yields no data and fails the comparison below
 		if bus.CheckRecord(r.Subject, r.Data) == nil && !bytes.Equal(data, r.Data) {
 			return fmt.Errorf("%w: the backup has heads that are missing from %s", errDiverged, path)

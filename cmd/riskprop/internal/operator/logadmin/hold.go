@@ -52,7 +52,7 @@ func (f *forgetter) hold(month string) error {
 
 // heldMonth returns a month that is on hold and belongs to log, or "" if there is none. A month
 // belongs to log if the invitation says so or if log contains one of the month's sessions.
-func (s *site) heldMonth(ctx context.Context, log *jet.Log, name string) (string, error) {
+func (s *commandState) heldMonth(ctx context.Context, log *jet.Log, name string) (string, error) {
 	holds, err := s.party.Store().Holds()
 	if err != nil || holds == nil {
 		return "", err
@@ -77,7 +77,7 @@ func (s *site) heldMonth(ctx context.Context, log *jet.Log, name string) (string
 }
 
 // checkNotHeld returns an error if the named log covers a month on hold.
-func (s *site) checkNotHeld(ctx context.Context, connected *jet.Log, name string) error {
+func (s *commandState) checkNotHeld(ctx context.Context, connected *jet.Log, name string) error {
 	month, err := s.heldMonth(ctx, connected.Sibling(name), name)
 	if month == "" {
 		return err

@@ -74,7 +74,7 @@ type WatchOptions struct {
 // Run creates missing logs and streams, and updates their settings to match the operator's
 // configuration and the consortium.
 func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, c.Config, func(s *site) error {
+	return withState(u, logger, c.Config, func(s *commandState) error {
 		if err := c.Earlier.load(s); err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 			return err
 		}
 		logs, retired := s.live(plan)
-		return errors.Join(retired, s.each(ctx, inApplyOrder(logs), func(s *site, log logspec.Log) error {
+		return errors.Join(retired, s.each(ctx, inApplyOrder(logs), func(s *commandState, log logspec.Log) error {
 			return s.apply(ctx, log, true)
 		}))
 	})
@@ -94,7 +94,7 @@ func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 
 // Run creates or updates the logs, then watches them until ctx is done.
 func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, u.LogWith(logger, c.LogOptions), c.Config, func(s *site) error {
+	return withState(u, u.LogWith(logger, c.LogOptions), c.Config, func(s *commandState) error {
 		if err := c.connect(ctx, s); err != nil {
 			return err
 		}
@@ -103,7 +103,7 @@ func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 }
 
 // connect connects to the servers with these settings.
-func (c *Settings) connect(ctx context.Context, s *site) error {
+func (c *Settings) connect(ctx context.Context, s *commandState) error {
 	s.log.Quota, s.log.RetryFor = int64(math.Round(float64(c.Quota)*1e9)), c.Patience
 	if err := s.dial(ctx, c.Patience); err != nil {
 		return err
@@ -112,15 +112,15 @@ func (c *Settings) connect(ctx context.Context, s *site) error {
 	return nil
 }
 
-func (s *site) checkServer() {
+func (s *commandState) checkServer() {
 	for _, problem := range jet.CheckServer(s.connection, schema.MaxRecord) {
 		s.Warn("%v", problem)
 	}
 }
 
-// site holds the state of one invocation: the party's configuration, consortium and log, the server
-// connection, and the output.
-type site struct {
+// commandState holds the state of one invocation: the party's configuration, consortium and log,
+// the server connection, and the output.
+type commandState struct {
 	*ui.UI
 	logger zerolog.Logger
 
@@ -178,8 +178,8 @@ type streamSize struct {
 	Bytes    int64  `json:"bytes"`
 }
 
-// loadSite reads a party's configuration and its consortium.
-func loadSite(u *ui.UI, logger zerolog.Logger, file string) (*site, error) {
+// loadState reads a party's configuration and its consortium.
+func loadState(u *ui.UI, logger zerolog.Logger, file string) (*commandState, error) {
 	p, err := config.Load(file, config.ParseParty)
 	if err != nil {
 		return nil, err
@@ -188,13 +188,13 @@ func loadSite(u *ui.UI, logger zerolog.Logger, file string) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &site{UI: u, logger: logger, file: file, party: p, consortium: consortium,
+	return &commandState{UI: u, logger: logger, file: file, party: p, consortium: consortium,
 		log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}, nil
 }
 
-// onSite loads the configuration in file, runs command and reports the result.
-func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) error) error {
-	s, err := loadSite(u, logger, file)
+// withState loads the configuration in file, runs command and reports the result.
+func withState(u *ui.UI, logger zerolog.Logger, file string, command func(*commandState) error) error {
+	s, err := loadState(u, logger, file)
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) er
 
 // dial connects as the operator, retrying unreachable servers for up to timeout. It rejects any
 // other party's configuration. Call s.done to disconnect.
-func (s *site) dial(ctx context.Context, timeout time.Duration) error {
+func (s *commandState) dial(ctx context.Context, timeout time.Duration) error {
 	p := s.party
 	if p.Name != s.consortium.Operator.Name {
 		return fmt.Errorf("%s is the configuration of %s: only the operator can do this", s.file, p.Name)
@@ -231,7 +231,7 @@ func (s *site) dial(ctx context.Context, timeout time.Duration) error {
 }
 
 // openHandle creates s.handle and s.planner for the current consortium.
-func (s *site) openHandle(ctx context.Context) error {
+func (s *commandState) openHandle(ctx context.Context) error {
 	handle, err := jet.New(ctx, s.connection, jet.Config{
 		Stream: s.party.Log, Party: s.party.Name, Operator: true, Owner: s.owner(), RetryFor: s.log.RetryFor,
 	})
@@ -246,7 +246,7 @@ func (s *site) openHandle(ctx context.Context) error {
 // an error. If it is true, prepare recreates the stream and checks the whole log, because the
 // records may not have survived on disk. A repair also detects records that an earlier repair
 // failed to recover.
-func (s *site) prepare(ctx context.Context, repair bool) error {
+func (s *commandState) prepare(ctx context.Context, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
 	var differs *jet.ConfigError

@@ -14,15 +14,15 @@ import (
 )
 
 // several reports whether the configuration names multiple logs, or one log with an end month.
-func (s *site) several() bool { return logspec.Several(s.party, time.Now()) }
+func (s *commandState) several() bool { return logspec.Several(s.party, time.Now()) }
 
 // plan returns the desired state of each configured log, oldest first.
-func (s *site) plan(ctx context.Context) ([]logspec.Log, error) {
+func (s *commandState) plan(ctx context.Context) ([]logspec.Log, error) {
 	return s.planner.Plan(ctx, s.party, s.consortium, time.Now())
 }
 
 // forLog returns a copy of s that operates on log and has a fresh report.
-func (s *site) forLog(log logspec.Log) *site {
+func (s *commandState) forLog(log logspec.Log) *commandState {
 	other := *s
 	other.log = log.LogConfig
 	other.log.Quota, other.log.RetryFor = s.log.Quota, s.log.RetryFor
@@ -33,7 +33,9 @@ func (s *site) forLog(log logspec.Log) *site {
 
 // each runs command on every log, continuing after failures, and collects the reports. If s is
 // connected, logs owned by other consortia are rejected.
-func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site, logspec.Log) error) error {
+func (s *commandState) each(
+	ctx context.Context, logs []logspec.Log, command func(*commandState, logspec.Log) error,
+) error {
 	var errs []error
 	several := s.several()
 	for _, log := range logs {
@@ -74,7 +76,7 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 
 // live returns the logs in plan that are needed or finished. If the current log is retired, it also
 // returns an error.
-func (s *site) live(plan []logspec.Log) (logs []logspec.Log, err error) {
+func (s *commandState) live(plan []logspec.Log) (logs []logspec.Log, err error) {
 	for _, log := range plan {
 		if log.Live() {
 			logs = append(logs, log)
@@ -86,14 +88,14 @@ func (s *site) live(plan []logspec.Log) (logs []logspec.Log, err error) {
 	return logs, err
 }
 
-func (s *site) errRetired(log string) error {
+func (s *commandState) errRetired(log string) error {
 	return fmt.Errorf("the log %s was retired, as %s records: use another log, "+
 		"or move that file away if all members want this one back", log, s.party.HeadsFile(log))
 }
 
 // expected returns the logs that should be on the servers now. It warns about absent logs that will
 // be needed later, and about old logs that were lost or never created.
-func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
+func (s *commandState) expected(ctx context.Context) ([]logspec.Log, error) {
 	plan, err := s.plan(ctx)
 	if err != nil {
 		return nil, err
@@ -135,7 +137,7 @@ func inApplyOrder(logs []logspec.Log) []logspec.Log {
 }
 
 // apply creates, updates or shrinks log according to its planned state.
-func (s *site) apply(ctx context.Context, log logspec.Log, repair bool) error {
+func (s *commandState) apply(ctx context.Context, log logspec.Log, repair bool) error {
 	if log.State == logspec.Finished {
 		return s.finish(ctx, log, repair)
 	}
@@ -155,7 +157,7 @@ func (s *site) apply(ctx context.Context, log logspec.Log, repair bool) error {
 }
 
 // finish releases a finished log's unused storage reservation, and lets new parties read the log.
-func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
+func (s *commandState) finish(ctx context.Context, log logspec.Log, repair bool) error {
 	s.log.Quota = 0
 	s.report.Finished = true
 	if log.Stored.Err == nil && slices.ContainsFunc(log.Stored.Streams, jet.StreamState.Reserves) {

@@ -68,7 +68,7 @@ type backup struct {
 
 // openBackup opens the backup at path. If path is a folder of backups, it opens the latest backup,
 // which must contain the heads of the earlier ones.
-func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
+func (s *commandState) openBackup(ctx context.Context, path string) (*backup, error) {
 	if !isBackup(path) {
 		all, err := backups(path, s.log.Name)
 		if err != nil {
@@ -86,7 +86,7 @@ func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
 }
 
 // readBackup opens the backup at path.
-func (s *site) readBackup(path string) (*backup, error) {
+func (s *commandState) readBackup(path string) (*backup, error) {
 	folder, err := os.OpenRoot(path)
 	if err != nil {
 		return nil, err

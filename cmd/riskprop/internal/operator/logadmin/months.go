@@ -26,7 +26,7 @@ func (o *openMonths) views() []month.View {
 }
 
 // follow refreshes the month statuses immediately and on every tick until ctx is done.
-func (o *openMonths) follow(ctx context.Context, s *site, ticks <-chan time.Time) {
+func (o *openMonths) follow(ctx context.Context, s *commandState, ticks <-chan time.Time) {
 	boards := monitor.NewBoards(s.handle, s.log.Name)
 	defer boards.Close()
 	for failed := false; ; {
@@ -43,7 +43,7 @@ func (o *openMonths) follow(ctx context.Context, s *site, ticks <-chan time.Time
 	}
 }
 
-func (o *openMonths) update(ctx context.Context, s *site, boards *monitor.Boards) error {
+func (o *openMonths) update(ctx context.Context, s *commandState, boards *monitor.Boards) error {
 	p, invitation, err := monitor.Invitation(s.file)
 	if errors.Is(err, monitor.ErrNoInvitation) {
 		return nil

@@ -37,7 +37,7 @@ func TestWatchFollowsTheInvitation(t *testing.T) {
 	defer done()
 	board := monitor.NewBoards(log, p.Log)
 	defer board.Close()
-	s := &site{file: c.Path("oscar.yaml"), log: jet.LogConfig{Name: config.DefaultLog}}
+	s := &commandState{file: c.Path("oscar.yaml"), log: jet.LogConfig{Name: config.DefaultLog}}
 	var months openMonths
 	for _, step := range []struct {
 		text []byte

@@ -19,7 +19,7 @@ type Earlier struct {
 }
 
 // load adds the earlier consortia to s. Call it before connecting.
-func (e Earlier) load(s *site) error {
+func (e Earlier) load(s *commandState) error {
 	for _, file := range e.Files {
 		earlier, err := config.Load(file, config.ParseConsortium)
 		if err != nil {
@@ -31,15 +31,15 @@ func (e Earlier) load(s *site) error {
 }
 
 // consortia returns the current consortium followed by any given with --earlier.
-func (s *site) consortia() []*config.Consortium {
+func (s *commandState) consortia() []*config.Consortium {
 	return append([]*config.Consortium{s.consortium}, s.earlier...)
 }
 
-func (s *site) owner() *jet.Owner { return client.Owner(s.consortia()...) }
+func (s *commandState) owner() *jet.Owner { return client.Owner(s.consortia()...) }
 
 // checkUsable returns an error unless the consortium may use the log. If another consortium also
 // uses it, checkUsable warns and clears s.log.Owner so that no owner is recorded.
-func (s *site) checkUsable(ctx context.Context) error {
+func (s *commandState) checkUsable(ctx context.Context) error {
 	if s.handle == nil { // offline: the command only reads backups
 		return nil
 	}
@@ -54,7 +54,7 @@ func (s *site) checkUsable(ctx context.Context) error {
 
 // claim records the consortium and its current keys as the owner of an existing log. The log works
 // without an owner, so a failure only causes a warning.
-func (s *site) claim(ctx context.Context) {
+func (s *commandState) claim(ctx context.Context) {
 	if err := jet.Claim(ctx, s.connection, s.log); err != nil && ctx.Err() == nil {
 		s.Warn("cannot record the owner of the log %s: %v", s.log.Name, err)
 	}
@@ -66,7 +66,7 @@ const ownerFile = "owner.json"
 
 // saveOwner writes ownerFile into a backup's folder if the log is in a shared NATS account and has
 // a recorded owner.
-func (s *site) saveOwner(ctx context.Context, folder string) error {
+func (s *commandState) saveOwner(ctx context.Context, folder string) error {
 	if !s.party.SharedAccount {
 		return nil
 	}

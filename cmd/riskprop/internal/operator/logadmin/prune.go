@@ -22,7 +22,7 @@ var errDiverged = errors.New("the log was lost or rolled back")
 // record of the earlier ones at the same position. Comparing counts is insufficient, because a
 // replacement log can outgrow a lost one.
 type history struct {
-	*site
+	*commandState
 	headsOnly bool // skip the parts, which are nearly all of the data
 }
 
@@ -78,19 +78,19 @@ func (h history) compare(ctx context.Context, latest string, earlier []string) (
 }
 
 // siblings returns the log's other backups in folder's parent directory, oldest first.
-func (s *site) siblings(folder string) ([]string, error) {
+func (s *commandState) siblings(folder string) ([]string, error) {
 	all, err := backups(filepath.Dir(folder), s.log.Name)
 	return slices.DeleteFunc(all, func(other string) bool { return other == folder }), err
 }
 
 // checkLatest compares the latest backup with the log's other backups in the same directory. It
 // returns an error if any of their heads is missing from latest.
-func (s *site) checkLatest(ctx context.Context, latest string) error {
+func (s *commandState) checkLatest(ctx context.Context, latest string) error {
 	earlier, err := s.siblings(latest)
 	if err != nil {
 		return err
 	}
-	results, err := history{site: s, headsOnly: true}.compare(ctx, latest, earlier)
+	results, err := history{commandState: s, headsOnly: true}.compare(ctx, latest, earlier)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (s *site) checkLatest(ctx context.Context, latest string) error {
 // prune deletes the log's oldest backups, retaining the given number. It spares a backup that is
 // unreadable or has records that are not in latest. It deletes nothing if the log covers a month on
 // hold. A backup is renamed before deletion, so an interruption leaves no partial backup.
-func (s *site) prune(ctx context.Context, latest, trash string, keep int) error {
+func (s *commandState) prune(ctx context.Context, latest, trash string, keep int) error {
 	expired, err := s.siblings(latest)
 	if err != nil {
 		return err
@@ -126,7 +126,7 @@ func (s *site) prune(ctx context.Context, latest, trash string, keep int) error 
 	if err != nil || s.report.Held != "" {
 		return err
 	}
-	results, err := history{site: s}.compare(ctx, latest, expired)
+	results, err := history{commandState: s}.compare(ctx, latest, expired)
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func (s *site) prune(ctx context.Context, latest, trash string, keep int) error 
 }
 
 // remove deletes the backup in folder. Unrelated files are preserved in folder + ".kept".
-func (s *site) remove(folder, trash string) error {
+func (s *commandState) remove(folder, trash string) error {
 	b, err := s.readBackup(folder)
 	if err != nil {
 		return err

@@ -127,7 +127,7 @@ type firstHeads struct {
 
 // readFirstHeads scans log to find which members consented to its deletion and which sessions the
 // given banks joined. A session without a month is assigned to the month in which it began.
-func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
+func (s *commandState) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
 	months config.Forgotten,
 ) (found firstHeads, err error) {
 	_, consent := consentTo(name)
@@ -157,7 +157,7 @@ func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, ban
 }
 
 // coveredMonth returns the month covered by slot's session, or "" if it is unknown.
-func (s *site) coveredMonth(
+func (s *commandState) coveredMonth(
 	ctx context.Context, log bus.Log, slot schema.Slot, rosters []*schema.Roster,
 ) (string, error) {
 	for _, roster := range rosters {

@@ -33,7 +33,7 @@ func TestKeyGenerationIsNotDatedByItsName(t *testing.T) {
 		moved, err = reader.Step()
 		must(err)
 	}
-	s := &site{party: new(config.Party), consortium: consortium}
+	s := &commandState{party: new(config.Party), consortium: consortium}
 	log := testbed.Timed(sessions.Store().Open(nil))
 	found, err := s.readFirstHeads(t.Context(), log, "RISK", []string{"alice"}, config.Forgotten{Before: "2002-01"})
 	if err != nil || !found.hasKey || found.kept != dates.Month(testbed.Epoch()) {

@@ -29,7 +29,7 @@ type RestoreOptions struct {
 // Run restores logs from backups. A log must be absent or empty on the servers. Its whole backup is
 // verified, as in "log check", before any of it is written.
 func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, o.Config, func(s *site) error {
+	return withState(u, logger, o.Config, func(s *commandState) error {
 		if err := o.Earlier.load(s); err != nil {
 			return err
 		}
@@ -46,12 +46,12 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 		if err != nil {
 			return err
 		}
-		return s.each(ctx, logs, func(s *site, log logspec.Log) error { return o.restore(ctx, s, log, b) })
+		return s.each(ctx, logs, func(s *commandState, log logspec.Log) error { return o.restore(ctx, s, log, b) })
 	})
 }
 
 // connect connects to the servers, and returns the logs that have a backup.
-func (o RestoreOptions) connect(ctx context.Context, s *site) ([]logspec.Log, error) {
+func (o RestoreOptions) connect(ctx context.Context, s *commandState) ([]logspec.Log, error) {
 	if err := s.dial(ctx, serverTimeout); err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func (o RestoreOptions) connect(ctx context.Context, s *site) ([]logspec.Log, er
 
 // restoreAll restores the logs, oldest first. If --from is a folder of backups, it skips logs that
 // already contain their backup's records.
-func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
+func (o RestoreOptions) restoreAll(ctx context.Context, s *commandState) error {
 	logs, err := o.connect(ctx, s)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 	var quota int64 // largest quota seen, counting from the latest non-empty backup
 	var restored, newer bool
 	var foreign error // set once a backup turns out to belong to another consortium
-	err = s.each(ctx, logs, func(s *site, log logspec.Log) error {
+	err = s.each(ctx, logs, func(s *commandState, log logspec.Log) error {
 		if log.Replaced && log.Stored == nil && !named {
 			s.report.Result = "skipped"
 			s.Warn("skipped the replaced log %s, which an earlier release may have retired: to restore it, "+
@@ -119,7 +119,7 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 
 // contains reports whether the stored log is complete, has the heads in b, and has at least as many
 // records in each member stream.
-func (s *site) contains(ctx context.Context, stored *jet.Stored, b *backup) bool {
+func (s *commandState) contains(ctx context.Context, stored *jet.Stored, b *backup) bool {
 	if stored == nil || stored.Err != nil {
 		return false
 	}
@@ -150,7 +150,7 @@ func (s *site) contains(ctx context.Context, stored *jet.Stored, b *backup) bool
 
 // raiseUnused raises the per-member storage limit of empty logs to quota. Such logs may have been
 // created after a data loss, when there was no log to inherit a limit from.
-func (s *site) raiseUnused(ctx context.Context, quota int64) error {
+func (s *commandState) raiseUnused(ctx context.Context, quota int64) error {
 	plan, err := s.plan(ctx)
 	for _, log := range plan {
 		if log.State != logspec.Due || log.Stored == nil || log.Stored.Err != nil {
@@ -166,7 +166,7 @@ func (s *site) raiseUnused(ctx context.Context, quota int64) error {
 	return err
 }
 
-func (o RestoreOptions) restore(ctx context.Context, s *site, log logspec.Log, b *backup) error {
+func (o RestoreOptions) restore(ctx context.Context, s *commandState, log logspec.Log, b *backup) error {
 	s.report.Result, s.report.Backup = "restored", b.folder.Name()
 	if log.State == logspec.Retired {
 		return unchanged(s.errRetired(log.Name))

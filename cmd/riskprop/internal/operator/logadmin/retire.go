@@ -33,7 +33,7 @@ type RetireOptions struct {
 // Run retires an old log. For a member, it records consent on the current log. For the operator, it
 // deletes the old log if all members have consented.
 func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, c.Config, func(s *site) error {
+	return withState(u, logger, c.Config, func(s *commandState) error {
 		if c.Log == s.log.Name {
 			return fmt.Errorf("%s names %s as the current log: start a new one first, with riskprop invite --log or "+
 				"by setting log in the configuration; to delete the last log, "+
@@ -60,7 +60,7 @@ func consentTo(log string) (session string, note schema.Note) {
 }
 
 // consent records the member's agreement to delete the log named old.
-func (s *site) consent(ctx context.Context, old string) error {
+func (s *commandState) consent(ctx context.Context, old string) error {
 	p := s.party
 	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
 	if err != nil {
@@ -101,7 +101,7 @@ func (s *site) consent(ctx context.Context, old string) error {
 }
 
 // deleteLog deletes the log named old if all members have consented.
-func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
+func (s *commandState) deleteLog(ctx context.Context, old string, force bool) error {
 	if err := s.dial(ctx, 0); err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 
 // keepHeads saves the named log's heads for the register. It does nothing if the log is incomplete
 // or there is no invitation.
-func (s *site) keepHeads(ctx context.Context, name string) error {
+func (s *commandState) keepHeads(ctx context.Context, name string) error {
 	stored, err := s.handle.Logs(ctx)
 	if log := stored[name]; err != nil || log.Err != nil || log.Members == nil || s.party.Invitation == nil {
 		return err

@@ -12,7 +12,7 @@ import (
 
 // addStorageLimits adds each monitored server's storage limit to an error about a lack of storage.
 // It skips servers whose monitoring does not answer, and returns other errors unchanged.
-func (s *site) addStorageLimits(ctx context.Context, err error) error {
+func (s *commandState) addStorageLimits(ctx context.Context, err error) error {
 	if !errors.Is(err, syscall.ENOSPC) {
 		return err
 	}

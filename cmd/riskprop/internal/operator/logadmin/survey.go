@@ -36,7 +36,7 @@ func newHealthScan() *healthScan {
 }
 
 // repeat refreshes the metrics every scanInterval until ctx is done.
-func (s *healthScan) repeat(ctx context.Context, of *site, plan func() []logspec.Log) {
+func (s *healthScan) repeat(ctx context.Context, of *commandState, plan func() []logspec.Log) {
 	ticks := time.Tick(scanInterval)
 	for {
 		select {
@@ -49,7 +49,7 @@ func (s *healthScan) repeat(ctx context.Context, of *site, plan func() []logspec
 }
 
 // refresh queries the servers and updates the metrics.
-func (s *healthScan) refresh(ctx context.Context, of *site, plan []logspec.Log) {
+func (s *healthScan) refresh(ctx context.Context, of *commandState, plan []logspec.Log) {
 	for _, server := range of.party.Servers {
 		if end, err := jet.CertificateEnd(ctx, server, of.credentials); err == nil {
 			s.certExpiry.WithLabelValues(server).Set(float64(end.Unix()))

@@ -57,27 +57,27 @@ func newWatcher(u *ui.UI) *watcher {
 
 // watch prepares and watches the logs until ctx is done, then returns nil. It serves metrics if an
 // address is configured.
-func (s *site) watch(ctx context.Context) error {
-	k := newKeeper(s)
-	failed := k.pass(ctx)
-	ownsNone := errors.Is(failed, jet.ErrOtherOwner) && len(k.applied) == 0
-	if failed != nil && (!s.several() || k.latest.Load() == nil || ownsNone) {
+func (s *commandState) watch(ctx context.Context) error {
+	r := newReconciler(s)
+	failed := r.pass(ctx)
+	ownsNone := errors.Is(failed, jet.ErrOtherOwner) && len(r.applied) == 0
+	if failed != nil && (!s.several() || r.latest.Load() == nil || ownsNone) {
 		return failed
 	}
 	if failed == nil {
 		// --quota has been applied, so stop enforcing it. A log created later inherits the latest
 		// log's quota, which "log create" may have changed in the meantime.
-		k.log.Quota = 0
+		r.log.Quota = 0
 	}
-	s.report = k.report
-	w := k.watcher
+	s.report = r.report
+	w := r.watcher
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
 	if s.party.Metrics != "" {
 		scan, months := newHealthScan(), new(openMonths)
-		scan.refresh(ctx, s, k.logs())
+		scan.refresh(ctx, s, r.logs())
 		registry := registryOf(w, scan)
 		registry.MustRegister(monitor.Months(s.party.Name, months.views))
 		mux := http.NewServeMux()
@@ -87,7 +87,7 @@ func (s *site) watch(ctx context.Context) error {
 			return err
 		}
 		defer stop()
-		running.Go(func() { scan.repeat(ctx, s, k.logs) })
+		running.Go(func() { scan.repeat(ctx, s, r.logs) })
 		running.Go(func() { months.follow(ctx, s, time.Tick(monthsInterval)) })
 	}
 	if len(s.party.Monitor) == 0 {
@@ -97,8 +97,8 @@ func (s *site) watch(ctx context.Context) error {
 	for _, address := range s.party.Monitor {
 		running.Go(func() { w.watchWrites(ctx, address) })
 	}
-	running.Go(func() { s.patrol(ctx, k.logs) })
-	k.run(ctx, failed)
+	running.Go(func() { s.patrol(ctx, r.logs) })
+	r.run(ctx, failed)
 	return nil
 }
 
@@ -106,7 +106,7 @@ const patrolInterval = 5 * time.Minute
 
 // patrol periodically warns about two conditions that block all members: a full NATS account and a
 // damaged replica of the common stream. It ignores outages, which the watcher already reports.
-func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
+func (s *commandState) patrol(ctx context.Context, plan func() []logspec.Log) {
 	for {
 		var full error
 		for _, log := range plan() {
