@@ -75,9 +75,9 @@ func (r *sealKeys) Next(in Inbox) (Round, error) { return &sealSecrets{r, in.Bro
 
 // sealSecrets is the round in which every member encapsulates a secret to every member.
 //
-// Encapsulation uses system randomness, so its output cannot be recomputed. A party therefore first
-// saves its secrets and ciphertexts in a message to itself. A restarted party, a second instance or
-// a replay recovers them from the log.
+// Encapsulation is the only use of system randomness in a round. Its output cannot be recomputed,
+// so a party first saves its secrets and ciphertexts in a message to itself. A restarted party, a
+// second instance or a replay recovers them from the log.
 type sealSecrets struct {
 	*sealKeys
 	keys [][]byte // encapsulation keys, by roster index

@@ -52,9 +52,9 @@ type Plan struct {
 	Collect func() Collector
 
 	// Majority indicates that the round needs only a majority of the roster. Votes decide who is
-	// omitted. Such a round has no collector. It should not contain private messages between
-	// members, because an invalid one would end the session for its recipient, and no other member
-	// could see why.
+	// omitted, and later rounds must also be able to continue without those members. A majority
+	// round has no collector. It should not contain private messages between members, because an
+	// invalid one would end the session for its recipient, and no other member could see why.
 	Majority bool
 
 	// Protocol is the session's protocol version; 0 means schema.Protocol. It is read only from the

@@ -52,7 +52,7 @@ type PropagateManifest struct {
 	// LimitDisclosure is set.
 	MaxSingleSource uint32
 	Covers          string // label for the data the session covers, such as 2026-Q4; may be empty
-	MaxRuns         uint32 // limit on how many sessions may send scores for one Covers label; 0 for none
+	MaxRuns         uint32 // how many sessions may send scores per Covers label; 0 for no limit
 	MaxAccounts     uint32 // maximum number of accounts a bank may announce; 0 means 2^24
 	MaxEdges        uint32 // maximum number of edges (summed payments between two accounts) per pair of banks
 	Grace           uint32 // seconds to wait for missing members when decrypting the scores

@@ -111,8 +111,9 @@ func (w *Writer) checkIdentical(r bus.Record) error {
 }
 
 // Finish writes the end-of-archive marker, syncs the file and renames it to the destination path.
-// If that path now exists, the error wraps fs.ErrExist. If Finish fails without renaming the file,
-// a later Create can resume it.
+// It then syncs the folder, so the archive is durable on success. If the destination already
+// exists, the error wraps fs.ErrExist. If Finish fails without renaming the file, a later Create
+// can resume it.
 func (w *Writer) Finish() error {
 	file, end := w.contents.file, w.contents.end
 	member, err := w.packer.pack(writeEnd)

@@ -100,9 +100,9 @@ func (s StreamState) AlmostFull() bool {
 // number of replicas. A member that is no longer listed keeps its streams. Prepare requires the
 // operator's permissions.
 //
-// The error wraps a *ConfigError for the first stream or consumer that the server refuses to
-// update. It wraps [ErrLimit] if the account's limits are too low, and [syscall.ENOSPC] if the
-// servers cannot reserve the quotas.
+// The error wraps a *ConfigError for the first stream that the server refuses to update. It wraps
+// [ErrLimit] if the account's limits are too low, and [syscall.ENOSPC] if the servers cannot
+// reserve the quotas.
 func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

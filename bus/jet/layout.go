@@ -20,8 +20,9 @@ const (
 
 // Maximum message sizes in bytes, including headers.
 const (
-	// MaxHeadMessage is the limit for a head. It is below the server's 64 KiB header limit, because
-	// copying a head to the common stream adds headers.
+	// MaxHeadMessage is the limit for a head. It is below the server's 64 KiB header limit, so the
+	// headers added when a head is copied to the common stream always fit, whatever headers the
+	// member has sent.
 	MaxHeadMessage = 60_000
 	MaxPartMessage = bus.MaxRecord + 4<<10
 )

@@ -38,7 +38,7 @@
 //
 // The operator can create, change and delete the streams, back them up and restore them. Whoever
 // runs the servers can do that anyway. Signatures, transcripts and the auditor's copy of the log
-// reveal any tampering.
+// reveal altered records, but a rollback can go unnoticed; see party/SECURITY.md.
 //
 // The optional viewer has an account of its own, too. It can list and describe the streams, their
 // subjects and their consumers. It cannot read a record, or change anything.

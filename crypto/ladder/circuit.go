@@ -79,7 +79,7 @@ func (c Circuit) Next(products Vector) Circuit {
 }
 
 // Flags returns the party's shares of one flag per number. A flag is 1 if every bit set in r's
-// threshold is also set in the number. For a number below the next rung's threshold, the flag is
+// threshold is also set in the number. For a number that is below all higher rungs, the flag is
 // therefore 1 exactly when the number is at least r's threshold.
 func (c Circuit) Flags(r Rung) Vector { return c.rungs[r.Bit][r.Quarter] }
 

@@ -49,8 +49,8 @@ func (r Run) month() string { return string(store.MonthOf(r.Session, r.Parameter
 
 // FindPrevious searches dir for the bank's run in the latest month before r's month, and returns
 // its folder, or "" if there is none. It chooses among a month's runs as [config.Party.Results]
-// does, but also favours runs that use the same method as r. A run with a damaged run.json is dated
-// by its folder name. Local reports are ignored.
+// does, but favours r's method among the runs that are not superseded. A run with a damaged
+// run.json is dated by its folder name. Local reports are ignored.
 func (r *Result) FindPrevious(dir string) (folder string) {
 	month := store.Month(r.Run.month())
 	runs, _ := store.Runs(dir) // dir may not exist before the first run

@@ -179,8 +179,8 @@ func (r *Result) report() reportView {
 	return p
 }
 
-// earlierReport returns the date on which e was reported, or "undated". It returns "" unless e is
-// an alert that was reported for an earlier month.
+// earlierReport returns the date of the payments for which e was reported, or "undated". It returns
+// "" unless e is an alert that was reported for an earlier month.
 func (r *Result) earlierReport(e Entry) string {
 	if e.Case == 0 || e.Status != StatusReported || r.month() == "" {
 		return ""
@@ -188,7 +188,7 @@ func (r *Result) earlierReport(e Entry) string {
 	return r.earlierOutcome(e.ID)
 }
 
-// reportedEarlier returns the alerts that were reported in an earlier month, with their case
+// reportedEarlier returns the alerts that were reported for an earlier month, with their case
 // numbers set.
 func (r *Result) reportedEarlier(alerts []Entry) (list []Entry) {
 	for _, a := range alerts {

@@ -285,7 +285,7 @@ func errNoSession(id, source string) error {
 }
 
 // checkReplayOptions checks the options for replaying a member against the sessions in r. It
-// returns an error if:
+// returns an error in these cases, because the report would not answer what the user asked:
 //
 //   - several propagations were replayed with the same data
 //   - the grant's session was not audited

@@ -23,7 +23,8 @@ import (
 // attempt.
 //
 // If a.Agreed is set, the candidates are the session that it describes and any retries. Otherwise,
-// sessions named in the invitation take precedence.
+// a session that the invitation does not name is selected only from evidence files, and only if
+// they contain no session of the month that it does name.
 func (a *audit) findMonth(ctx context.Context) error {
 	if a.Month == "" {
 		return nil

@@ -183,7 +183,7 @@ func (s *Session) addFinding(f Finding) {
 // verification. A sealed part is required if its round was completed. A broadcast part is required
 // if the session stopped in the part's round, that round is decided by votes, and no vote lists the
 // sender as absent. The auditor's state machine checks the other broadcasts. Parts from a member
-// that was too late or had left are never required.
+// that was too late or had left are never required, since it may have written anything.
 func (s *Session) isRequired(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
 	if at < 0 || !sentIn(s.Rounds[at], slot.From) {

@@ -109,7 +109,8 @@ func (w *witness) isLost(ctx context.Context, part schema.Slot, data []byte) boo
 	return false
 }
 
-// Append compares data with the log's record for subject. It writes nothing.
+// Append compares data with the log's record for subject. It writes nothing. A withheld part that
+// was never published is not a mismatch, since every reader can see that it is missing.
 func (w *witness) Append(ctx context.Context, subject string, data []byte) error {
 	slot, err := schema.ParseSubject(subject)
 	if err != nil {

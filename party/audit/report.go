@@ -55,7 +55,8 @@ type Consortium struct {
 	Threshold   int      `json:"threshold"` // decryption requires Threshold+1 members
 }
 
-// Session is the audit result for one session.
+// Session is the audit result for one session. The number of scores opened for a member is at most
+// its entry in Accounts.
 type Session struct {
 	Session  string `json:"session"`
 	Protocol string `json:"protocol"` // keygen or propagate
@@ -171,7 +172,8 @@ type Bank struct {
 	OtherData  bool   `json:"other_data,omitempty"` // the supplied data differ from the session's input
 	Unscored   int    `json:"unscored"`             // number of paying accounts at the bank that have no score
 	// SingleSource counts the accounts that have payers at other member banks, but fewer than two
-	// with agreed amounts. Such an account's score could reveal a payer's score.
+	// with agreed amounts. Such an account's score could reveal a payer's score. Accounts that are
+	// withheld or not selected for opening are not counted.
 	SingleSource int     `json:"single_source"`
 	Withheld     int     `json:"withheld"`             // number of scores suppressed by the min_sources setting
 	NotOpened    int     `json:"not_opened,omitempty"` // scores not released because of open_share or alert_share

@@ -80,7 +80,8 @@ func (s *Session) setCeilings(perMember map[string]int) {
 
 // announced returns one report line per bank, showing its announced accounts, ceiling and released
 // scores. A bank without a ceiling is skipped unless the session has alerts. The replay has already
-// checked that each released score belongs to an alert.
+// derived the alerts from the flags, and checked that the members released their masks for no other
+// positions.
 func (s *Session) announced() (list texts) {
 	for _, name := range s.members {
 		count, announced := s.Accounts[name]

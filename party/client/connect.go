@@ -19,8 +19,8 @@ import (
 // Dial connects a party of any role to the log named in p, and also returns a function that closes
 // the connection. Connection events are written to logger.
 func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zerolog.Logger) (*jet.Log, func(), error) {
-	// Use a read-only handle. A writable one would wait until it has read back the party's last
-	// published head.
+	// Set Auditor so that Tail does not wait to read back the party's last published head. This
+	// does not prevent writes.
 	return dial(ctx, p, id, jet.Config{Auditor: true}, logger)
 }
 

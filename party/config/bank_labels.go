@@ -94,7 +94,8 @@ func (s LabelSource) Ignored(dir string) (warnings []string) {
 }
 
 // Load reads and parses the labels. If some lines are invalid, it returns both the journal and an
-// error. A missing file is an error if s.Monthly is set; otherwise Load returns nil, nil.
+// error. If the labels cannot be read, the journal is nil. For a missing file, Load returns an
+// error if s.Monthly is set, and nil, nil if it is not.
 func (s LabelSource) Load() (*ledger.Journal, error) {
 	if _, err := os.Lstat(s.Path); errors.Is(err, fs.ErrNotExist) { // Lstat, so that a dangling symlink fails below
 		if !s.Monthly {

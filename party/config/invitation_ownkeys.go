@@ -23,9 +23,9 @@ func (r Review) checkKeys(v *Invitation) error {
 // invitation.
 //
 // A party that joins for the first time may have lost all record of an earlier identity. On a first
-// join, unknown keys are therefore allowed if they are listed before the current keys and riskprop
-// init could have made that change (see mayPrecede). checkMonths restricts such keys to past
-// months.
+// join, unknown keys are therefore allowed if they are listed only before the current keys and
+// riskprop init could have made that change (see mayPrecede). checkMonths restricts such keys to
+// past months.
 func (r Review) checkEditions(v *Invitation) error {
 	own := append([]Public{r.Self}, r.Former...)
 	mayBeLost := r.Accepted == nil

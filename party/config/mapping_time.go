@@ -20,7 +20,7 @@ const (
 // single period.
 type Time struct {
 	// Layout is "unix", "serial" (spreadsheet dates) or a date format such as DD.MM.YYYY. It is
-	// empty if times are not calendar dates.
+	// empty if times are not calendar dates. If Unit is also 0, the times are period numbers.
 	Layout string
 	Unit   time.Duration // unit of times that are given as a count of days or hours; otherwise 0
 	Days   int           // period length; 0 means a calendar month

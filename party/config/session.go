@@ -66,7 +66,8 @@ type Session struct {
 	Warnings []string // warnings about valid but possibly unintended settings
 
 	// StartBy, Ceilings and MeanScore are terms of a monthly run. They are not in the manifest, so
-	// members agree on them through [Terms.Digest].
+	// members agree on them through [Terms.Digest]. From StartBy plus Grace on, the month may run
+	// without some members.
 	StartBy  time.Time      // time at which the grace period for late members begins; zero means wait for all
 	Ceilings map[string]int // maximum number of accounts each member may announce; nil if not agreed
 	// MeanScore, if non-zero, is the mean to which a monthly run scales the initial scores. A

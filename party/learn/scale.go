@@ -100,7 +100,7 @@ func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account
 			sent = append(sent, a.Sent())
 		}
 	}
-	if sent == nil { // every sent score marks a report, so there is no median to use
+	if sent == nil { // every sent score is 1, so none singles out an account
 		return accounts
 	}
 	slices.Sort(sent)

@@ -6,7 +6,8 @@ import (
 )
 
 // Unloaded returns a copy of f without accounts or feature values, for use as an earlier month of a
-// [History]. The history calls reload to fetch the data on demand, one month at a time.
+// [History]. The history calls reload to fetch the data on demand, one month at a time. reload must
+// return the same features as f.
 func (f *Features) Unloaded(reload func(withValues bool) (*Features, error)) *Features {
 	unloaded := *f
 	unloaded.Ledger = &ledger.Ledger{Bank: f.Ledger.Bank}

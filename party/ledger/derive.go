@@ -31,7 +31,7 @@ func (l *Ledger) Without(edges []int) *Ledger {
 
 // AtLeast returns a copy of l with [Rules.MinAmount] set to amount. Edges between accounts are
 // marked LeftOut if they fall below this minimum. Margin entries have no amounts and are
-// unaffected.
+// unaffected. The amount must not be below l's current minimum: excluded edges are never restored.
 func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	c := l.Compact()
 	edges, margin := c.graph.links()

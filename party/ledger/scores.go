@@ -17,7 +17,7 @@ import (
 type Score struct {
 	ID             string
 	Initial, Final float64
-	Withheld       bool // the final score is suppressed, since it could reveal a foreign account's score
+	Withheld       bool // final score not decrypted: it could reveal a foreign account's score
 
 	G float64 // neighbourhood risk (neighbourhood method only); noise can make it negative
 	// Local is set if G and Final were computed from this bank's data alone, for example because

@@ -1,5 +1,5 @@
 // Package parallel runs loops and sorts on all processors. The division of work does not depend on
-// the number of processors, so results are the same on every machine.
+// the number of processors, so it cannot make results differ between machines.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].

@@ -21,7 +21,7 @@ import (
 
 const (
 	factorBits = 40 // fractional bits of scale.factor
-	limitBits  = 20 // the coefficients in a scale are capped at 2^limitBits, which bounds alert values
+	limitBits  = 20 // a scale's base and factor are capped at 2^limitBits to bound alert values
 	// A packed plaintext is this many bits shorter than N: 80 for statistical security, and 4
 	// because masks are below N/t, with t ≤ 15.
 	maskBits = 84

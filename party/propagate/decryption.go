@@ -42,7 +42,8 @@ func (o *decryption) length(owner int) int { return len(o.packed[owner]) / o.res
 // block returns the range [from, to) of owner's ciphertexts in block b.
 func (o *decryption) block(owner, b int) (from, to int) {
 	length := o.length(owner)
-	// Use a single block, so that the members that masked the ciphertexts also decrypt them.
+	// With alert_share, use a single block, so that the members that masked the ciphertexts also
+	// decrypt them.
 	if opensOnlyAlerts(o.Manifest) {
 		return min(b, 1) * length, length
 	}

@@ -125,10 +125,10 @@ func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 }
 
 func (r *release) Next(in party.Inbox) (party.Round, error) {
-	// Abort if a member left without a head on the log. The votes that complete this round
-	// (PROTOCOL.md, section 1.6) do not list such a member as absent, so others may have used a
-	// share that is missing here. A malicious party gains nothing from this, since it could also
-	// force an abort by forging a share.
+	// Abort if a member was dropped because of a split view and has no head in this round. The
+	// votes that complete the round (PROTOCOL.md, section 1.6) do not list such a member as absent,
+	// so others may have used a share that is missing here. A malicious party gains nothing from
+	// this, since it could also force an abort by forging a share.
 	if in.Lost != 0 {
 		return nil, fmt.Errorf("%w: the log may lack a member's share", party.ErrSplit)
 	}

@@ -26,8 +26,8 @@ const recoveryTime = 31 * 24 * time.Hour
 func (m *Month) OpenBefore() (open []string) { return m.openBefore(store.Month(m.Name()), false) }
 
 // openBefore is like OpenBefore, but looks back from the given month. If includeAwaited is set, it
-// also returns months whose export has not arrived yet, and omits months completed with "riskprop
-// party".
+// also returns months whose export has not arrived yet, from the bank's first month on, and omits
+// months completed with "riskprop party".
 func (m *Month) openBefore(month store.Month, includeAwaited bool) (open []string) {
 	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false

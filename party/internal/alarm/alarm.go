@@ -23,7 +23,7 @@ const (
 // Alarm describes one anomaly. Two alarms are equal if they have the same message.
 type Alarm struct {
 	Kind    Kind
-	Subject string // what the alarm is about; a prefix of Message
+	Subject string // what was measured, without the figures; a prefix of Message
 	Message string // full human-readable text
 }
 
@@ -47,7 +47,7 @@ func NewExport(message string) Alarm {
 // MarshalText encodes the alarm as its message.
 func (a Alarm) MarshalText() ([]byte, error) { return []byte(a.Message), nil }
 
-// UnmarshalText reconstructs an alarm from its stored message.
+// UnmarshalText reconstructs an alarm from a message stored by any release.
 func (a *Alarm) UnmarshalText(text []byte) error {
 	if message := string(text); strings.HasPrefix(message, fallSubject) {
 		*a = Alarm{Kind: Fall, Subject: fallSubject, Message: message}

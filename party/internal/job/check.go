@@ -15,10 +15,11 @@ import (
 // have built itself. It recomputes a sample of the items. pick returns an index below n, which the
 // worker must not be able to predict.
 //
-// For a randomizer job, Check also verifies the product of all results. That takes one
-// exponentiation and detects an accidental error in any item. Sums and packs jobs have no such
-// shortcut, but Check does verify that all their results are invertible modulo N². The other
-// members would blame this party for sending a value that is not.
+// For a randomizer job, Check also verifies the product of all results, which detects an accidental
+// error in any item. That takes one exponentiation, because the items share a base or an exponent.
+// Sums and packs jobs have no such shortcut. Their operands are invertible modulo N², so Check
+// verifies that all their results are too. The other members would blame this party for sending a
+// value that is not.
 func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Vector, error) {
 	j, err := c.parse(data)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"slices"
 )
 
-// Key identifies the inputs from which a snapshot was computed.
+// Key identifies a snapshot's inputs. It must cover everything that the content depends on.
 type Key [32]byte
 
 // Codec writes or reads a snapshot. After an error it does nothing.

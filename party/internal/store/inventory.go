@@ -229,7 +229,8 @@ func (b Bank) Sweep() error {
 }
 
 // Erase deletes riskprop's files for the months selected by include and returns their inventory. If
-// a deletion fails, the rest of that month is kept so that a later invocation can resume.
+// a deletion fails, the rest of that month is kept so that a later invocation can resume. Other
+// months are still erased.
 func (b Bank) Erase(include func(Month) bool) ([]Item, error) {
 	errs := []error{b.Sweep()}
 	items, err := b.Inventory(include)

@@ -26,8 +26,8 @@ func (r *Reader) Skip(lines, size int) {
 }
 
 // Fork is a copy of a Reader that parses individual lines. If [Fork.Parse] and [Fork.Neutral] both
-// return true for a line, the parent Reader would parse that line the same way. Forks may run
-// concurrently while the parent is idle.
+// return true for a line, the parent Reader would parse that line the same way, in its current
+// state or any later one. Forks may run concurrently while the parent is idle.
 type Fork struct {
 	Reader
 	parent *Reader

@@ -72,7 +72,7 @@ const minFall = 3
 // newSnapshot builds a snapshot from j, using the saved events in kept to make up for unreadable
 // lines. It raises an alarm if the number of reported accounts has fallen well below peak. Accounts
 // reported only in months deleted with "riskprop forget" stay in the snapshot but do not count
-// towards that number.
+// towards that number, so removing their lines raises no alarm.
 func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten config.Forgotten) *Snapshot {
 	o := &Snapshot{Journal: j, forgotten: forgotten}
 	o.State.Unreadable = j.BadLines.Count + j.BadDates.Count

@@ -100,7 +100,7 @@ func adoptRuns(bank store.Bank, covers string, runs []store.Sent) error {
 				break
 			}
 		}
-		// ErrExist means that another process created the record first, so retry.
+		// ErrExist means that another process took this record number first, so retry.
 		if err := run.Create(next); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}

@@ -26,10 +26,10 @@ import (
 // if a party repeated key generation rounds with the same secrets, another member could vary its
 // messages between the two runs and compute the key from the difference.
 //
-// The party therefore keeps a small file next to its identity. The file holds the log's name and,
-// for a key generation, the last round in which the party wrote and the transcript before that
-// round. It reaches the disk before the party publishes anything in that round. Without the file,
-// the party trusts the log.
+// The party therefore keeps a small file in its state folder, by default next to its identity. The
+// file holds the log's name and, for a key generation, the last round in which the party wrote and
+// the transcript before that round. It reaches the disk before the party publishes anything in that
+// round. Without the file, the party trusts the log.
 type Watermark struct {
 	log     bus.Log // not embedded: its Append would bypass the watermark
 	member  *client.Client

@@ -136,7 +136,7 @@ func (f *facts) milliseconds(t terms, s cost.Speed) float64 {
 	if !t.Neighbourhood {
 		return accounts*(s.Account+steps*s.Update) + float64(t.Iterations()*f.Edges)*s.Edge
 	}
-	// Accounts whose scores are not released skip the last step and the decryption.
+	// Accounts that open_share excludes skip the last step and the decryption.
 	share := float64(t.Opened(f.Accounts)) / max(1, accounts)
 	return accounts*(share*s.Account+steps*s.Update) + (steps-1+share)*float64(2*f.summands)*s.Edge
 }

@@ -148,9 +148,10 @@ func (f *facts) countArcs(l *ledger.Ledger) {
 	}
 }
 
-// countPayers fills in f.Opened, f.Payers and f.Withheld. For each account whose score is released,
-// it counts the payers at other banks. It also counts how many scores would be withheld at several
-// values of min_sources. With the neighbourhood method, payees count as payers too.
+// countPayers fills in f.Opened, f.Payers and f.Withheld. For each account that open_share selects
+// (all by default), it counts the payers at other banks. It also counts how many of their scores
+// would be withheld at several values of min_sources. With the neighbourhood method, payees count
+// as payers too.
 func (f *facts) countPayers(l *ledger.Ledger, t terms) {
 	var opened []int
 	if t.OpenShare > 0 {

@@ -264,7 +264,7 @@ func (c *checker) checkKeys(ctx context.Context) {
 	c.checkPrivate("keys", c.party.Keys)
 	shares, err := filepath.Glob(c.party.ShareFile("*"))
 	if err != nil || c.roster == nil {
-		return // the shares cannot be checked; a missing consortium was already reported
+		return // the path is an invalid glob pattern, or a missing consortium was already reported
 	}
 	for _, path := range shares {
 		c.checkShare(ctx, path)

@@ -114,8 +114,8 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 	if s.Propagate.KeySession != "" {
 		sessions = append(sessions, s.Propagate.KeySession)
 	}
-	// While a month waits to start, relevant events can be in any of its attempts, so check the
-	// whole log for lag.
+	// While a month waits to start, its status comes from the banks' month events. These are stored
+	// outside the attempts' sessions, so check the whole log for lag.
 	if r.month != nil && r.month.Phase == month.PhaseWaiting && r.Session == "" {
 		sessions = []string{client.AnySession}
 	}

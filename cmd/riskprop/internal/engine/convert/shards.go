@@ -3,7 +3,8 @@ package convert
 import "riskprop/party/parallel"
 
 // shards indexes rows by hash, using about 22 bytes per row. It is split into 256 open-addressing
-// hash tables, so that the tables can grow in parallel and few are copied at a time.
+// hash tables, so that the tables can grow in parallel and only a few are in memory twice at a
+// time.
 type shards [256]shard
 
 type shard struct {

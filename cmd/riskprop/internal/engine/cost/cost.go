@@ -33,8 +33,8 @@ const (
 
 // Fractions of CPU time that do not run in parallel, from cmd/soak's profiles.
 const (
-	// SerialData is the serial fraction of a party's CPU time in a session, not counting the rounds
-	// that process ciphertexts. BenchmarkLedger reports it.
+	// SerialData is a party's serial time in a whole session, divided by its CPU time outside the
+	// rounds that process ciphertexts. BenchmarkLedger reports it as serial/data.
 	SerialData = 0.19
 	// SerialLocal is the serial fraction of a month's work outside the protocol rounds.
 	// BenchmarkMonth reports it as local-strict-%.

@@ -87,7 +87,7 @@ func (a operator) inverseNorms() []float64 {
 
 // dampedLeastSquares returns w such that x = C·w minimizes |Ax - b|² + damping·xᵀC⁻¹x, where prior
 // multiplies a vector by the covariance matrix C. It solves (ACAᵀ + damping)·y = b by conjugate
-// gradients and returns Aᵀy, so C may be singular.
+// gradients and returns Aᵀy. C is never inverted, so it may be singular.
 func dampedLeastSquares(a operator, prior func([]float64) []float64, b []float64, damping float64) []float64 {
 	const iterations, tolerance = 150, 1e-12
 	y := make([]float64, len(b))

@@ -214,7 +214,7 @@ func (x *inspector) checkHead(r bus.Record) {
 		x.listed[slot.Subject()] = ref
 		// Round 0 completes only when every member has written a head. So if a later round has a
 		// part for ref.To, that member must have written a head. Ignore heads written after the
-		// common stream was read.
+		// common stream was read: their session may have begun after ref.To's stream was read.
 		if ref.To != schema.All && slot.Round > 0 && (there || r.Time.Before(x.taken)) {
 			x.witnesses[ref.To] = r.Subject
 		}

@@ -37,7 +37,7 @@ type reconciler struct {
 
 	applied   map[string]string // last successfully applied planKey, by log name
 	followers map[string]follower
-	claimed   *jet.Owner // value of the owner field when handle was last opened
+	claimed   *jet.Owner // result of owner() when handle was last opened
 }
 
 // follower is a running jet.Watch.

@@ -107,8 +107,8 @@ func (t *legTable) put(g legGroup) {
 // references look like transfers.
 //
 // Weak evidence requires at least three matching pairs, since it can arise by chance. Cash rows are
-// weak evidence because their amounts tend to be round. So is a pair whose reference also appears
-// in a third row, such as a fee.
+// weak evidence because their amounts tend to be round. A pair is also weak evidence if a further
+// row with its reference, such as a fee, unbalances it.
 func (t *legTable) finding() Finding {
 	const several = 3
 	for _, c := range t.columns {
@@ -127,8 +127,8 @@ func (t *legTable) finding() Finding {
 
 // addLeg groups row with earlier rows that share one of its references. A debit and a credit in
 // different accounts form a transfer if they share the mapped transaction id. If they share another
-// reference, they must also have the same amount and day. If that reference is short enough to be a
-// statement line number, the rows must be close together as well.
+// reference, all legs with that reference must also cancel out in amount and day. If it is short
+// enough to be a statement line number, the rows must be close together as well.
 func (d *Detector) addLeg(row *Row) {
 	const shortReference, nearby = 4, 10
 	for i, field := range d.references {

@@ -1,6 +1,6 @@
 // Package sniff guesses what a table holds from its file name, its header and its rows.
 // [SuggestMapping] drafts a mapping from these guesses, for riskprop prepare --suggest. The
-// converter uses the same guesses to detect tables that a mapping seems to describe incorrectly.
+// converter uses them only to detect tables that a mapping seems to describe incorrectly.
 package sniff
 
 import (
