@@ -91,7 +91,7 @@ func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 	if err != nil || rounds < 1 {
 		ts.Fatalf("%q is not a positive number of rounds", args[0])
 	}
-	ctx, kill := context.WithTimeout(context.Background(), processTimeout)
+	ctx, kill := context.WithTimeout(context.Background(), clitest.Timeout)
 	defer kill()
 	cmd := exec.CommandContext(ctx, ts.Getenv("OLD"), append([]string{"--verbose"}, args[1:]...)...)
 	cmd.Dir = ts.MkAbs(".")

@@ -65,7 +65,7 @@ func TestConfigsScript(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), clitest.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", filepath.Join(copyConfigs(t, port), "run.sh"), work)
 	binary := build(t)

@@ -153,7 +153,7 @@ exec %[1]q "$@"
 	); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), clitest.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Dir, cmd.WaitDelay = root, 20*time.Second
@@ -161,7 +161,9 @@ exec %[1]q "$@"
 		"SIGNALS="+signals, "HOME="+t.TempDir())
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		// Show the failing command first, since CI systems truncate long output.
+		tail := out[max(0, len(out)-2000):]
+		t.Fatalf("%v\nend of the output:\n%s\nfull output:\n%s", errors.Join(err, ctx.Err()), tail, out)
 	}
 	return root
 }

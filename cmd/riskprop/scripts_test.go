@@ -69,9 +69,6 @@ func (e *scriptState) recordOutput(args []string, texts ...string) {
 	fmt.Fprint(&e.output, strings.Join(texts, ""))
 }
 
-// processTimeout limits how long a script waits for a process to respond or exit.
-const processTimeout = 2 * time.Minute
-
 // program returns a command that runs riskprop with args in the script's directory.
 func program(ctx context.Context, ts *testscript.TestScript, args ...string) *exec.Cmd {
 	path, err := os.Executable()
@@ -145,10 +142,10 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	if old {
 		cmd.Path = ts.Getenv("OLD")
 	}
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, processTimeout
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, clitest.Timeout
 	ended, stdout := make(chan error, 1), &chanWriter{texts: make(chan string, 1000)}
 	waitFor := func(text string) error {
-		for late := time.After(processTimeout); ; {
+		for late := time.After(clitest.Timeout); ; {
 			select {
 			case <-late:
 				return fmt.Errorf("the server does not say %q", text)
@@ -216,7 +213,7 @@ func reload(ts *testscript.TestScript, _ bool, _ []string) {
 func runParties(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), processTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), clitest.Timeout)
 	defer cancel()
 	type part struct {
 		name           string

@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
@@ -45,7 +44,7 @@ func newTerminal(t *testing.T, env ...string) *terminal {
 
 // command returns an unstarted command for line. The process is killed when the test ends.
 func (s *terminal) command(line string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(s.Context(), 4*time.Minute)
+	ctx, cancel := context.WithTimeout(s.Context(), clitest.Timeout)
 	cmd := exec.CommandContext(ctx, "bash", "-c", "exec "+line)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	s.Cleanup(func() {

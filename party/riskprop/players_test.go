@@ -90,7 +90,7 @@ func (s *players) party(name, session string) *riskprop.Party {
 
 // context returns a context with a timeout, in case a run hangs.
 func (s *players) context() context.Context {
-	ctx, cancel := context.WithTimeout(s.Context(), 4*time.Minute)
+	ctx, cancel := context.WithTimeout(s.Context(), 9*time.Minute)
 	s.Cleanup(cancel)
 	return ctx
 }

@@ -192,7 +192,7 @@ func TestLongRoundIsNotTreatedAsSilence(t *testing.T) {
 // awaitHeartbeats waits until bank has published n heartbeats.
 func (l *league) awaitHeartbeats(bank string, n int) {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(l.t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(l.t.Context(), clitest.Timeout)
 	defer cancel()
 	_, log := l.connect("auditor")
 	err := log.Tail(ctx, 0, "risk.*.keygen.0.all."+bank+".head", func(r bus.Record) error {

@@ -20,7 +20,7 @@ import (
 // returns true.
 func (l *league) runWith(name string, at func(node.Event) bool, change func(stop func())) *riskprop.MonthOutcome {
 	l.t.Helper()
-	ctx, stop := context.WithTimeout(l.t.Context(), waitTimeout)
+	ctx, stop := context.WithTimeout(l.t.Context(), clitest.Timeout)
 	defer stop()
 	m := l.month("alice", name)
 	once := sync.OnceFunc(func() { change(stop) })

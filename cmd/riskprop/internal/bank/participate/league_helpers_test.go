@@ -57,7 +57,7 @@ func (l *league) step(name string, do func(*testing.T, *league)) {
 // await watches the named month, using alice's terms, until holds returns true.
 func (l *league) await(name string, holds func(*month.Fold, month.View) bool) month.View {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(l.t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(l.t.Context(), clitest.Timeout)
 	defer cancel()
 	c, log := l.connect("alice")
 	terms, err := c.Config.Invitation.Terms(name)

@@ -33,9 +33,6 @@ time: {layout: YYYY-MM-DD, period: month}
 cash: {in: [cash]}
 `
 
-// waitTimeout is how long a test waits for a process or a server.
-const waitTimeout = 2 * time.Minute
-
 // leagueAccounts is the number of accounts of each bank.
 const leagueAccounts = 16
 
@@ -245,7 +242,7 @@ type invocation struct {
 // command returns a riskprop command for the named party's directory. Test cleanup kills it if
 // necessary.
 func (l *league) command(name string, args ...string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(l.t.Context(), waitTimeout)
+	ctx, cancel := context.WithTimeout(l.t.Context(), clitest.Timeout)
 	cmd := exec.CommandContext(ctx, "riskprop", args...)
 	cmd.Dir = l.path(name)
 	l.t.Cleanup(func() {

@@ -24,7 +24,7 @@ func (l *league) connect(name string) (*client.Client, *jet.Log) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	log, done, err := c.Connect(l.t.Context(), jet.Config{RetryFor: waitTimeout})
+	log, done, err := c.Connect(l.t.Context(), jet.Config{RetryFor: clitest.Timeout})
 	if err != nil {
 		l.t.Fatal(err)
 	}

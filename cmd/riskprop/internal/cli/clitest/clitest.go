@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
@@ -31,6 +32,11 @@ func Main(m *testing.M) {
 // MaxStore is the storage limit for test servers. Streams reserve gigabytes that no test uses, so
 // the default limit, which depends on free space, would make tests fail on a small disk.
 const MaxStore = "100GB"
+
+// Timeout is how long a test waits for a process or a script before treating it as hung. It must
+// not limit speed: the longest script can take over four minutes when it shares two slow cores with
+// other tests. It is below go test's default timeout, whose panic discards the process's output.
+const Timeout = 9 * time.Minute
 
 // Outcome is a command's exit status and output.
 type Outcome struct {
