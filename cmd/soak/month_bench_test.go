@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -25,7 +26,8 @@ func BenchmarkMonth(b *testing.B) {
 	for b.Loop() {
 		for prefix, binary := range binaries {
 			dir := filepath.Join(b.TempDir(), "month")
-			local, rounds := profileMonth(b, binary, dir)
+			local, rounds, peakBytes := profileMonth(b, binary, dir)
+			all.add(prefix+"MB", peakBytes/1e6)
 			addSerialShares(b, all, prefix, slices.Concat(local, rounds))
 			addSerialShares(b, all, prefix+"local-", local)
 			if err := os.RemoveAll(dir); err != nil {
@@ -36,11 +38,15 @@ func BenchmarkMonth(b *testing.B) {
 	all.report(b)
 }
 
-// profileMonth runs two months in dir, and returns the paths of the large bank's CPU profiles for
-// the second month.
-func profileMonth(b *testing.B, binary, dir string) (local, rounds []string) {
-	output(b, "", binary, "bench", "--only", "month", "--history", "1", "--key-bits", "256", "--keep", dir,
-		"--accounts", fmt.Sprint(*monthAccounts), "--transactions", fmt.Sprint(*monthAccounts*20))
+// profileMonth runs two months in dir. It returns the paths of the large bank's CPU profiles for
+// the second month, and the bank's peak memory in that month.
+func profileMonth(b *testing.B, binary, dir string) (local, rounds []string, peakBytes float64) {
+	out := output(b, "", binary, "bench", "--only", "month", "--history", "1", "--key-bits", "256", "--keep", dir,
+		"--accounts", fmt.Sprint(*monthAccounts), "--transactions", fmt.Sprint(*monthAccounts*20), "--json")
+	var report struct{ Month struct{ Monthly partyCost } }
+	if err := json.Unmarshal(out, &report); err != nil {
+		b.Fatal(err)
+	}
 	rounds, err := filepath.Glob(filepath.Join(dir, "identities", "alice", "*.rounds.*.pprof"))
 	if err != nil || len(rounds) != 2 {
 		b.Fatalf("two months have left these profiles of rounds: %v, %v", rounds, err)
@@ -50,7 +56,7 @@ func profileMonth(b *testing.B, binary, dir string) (local, rounds []string) {
 	if err != nil || len(local) < 3 {
 		b.Fatalf("want profiles of the child, and from before and after the rounds: %v, %v", local, err)
 	}
-	return local, rounds[1:]
+	return local, rounds[1:], report.Month.Monthly.Peak
 }
 
 func addSerialShares(b *testing.B, all figures, prefix string, profiles []string) {

@@ -161,9 +161,9 @@ func BenchmarkLedger(b *testing.B) {
 	all.report(b)
 }
 
-// BenchmarkComparison measures the workload used for the comparison with TNO's library: the CPU
-// time of three parties from start to exit. Both builds use the same key, because recovering a key
-// replays a search of random length.
+// BenchmarkComparison measures the workload used for the comparison with TNO's library: the total
+// CPU time of three parties from start to exit, and their mean peak memory. Both builds use the
+// same key, because recovering a key replays a search of random length.
 func BenchmarkComparison(b *testing.B) {
 	before, now := buildProfiled(b, *baseline), buildProfiled(b, "")
 	dir := b.TempDir()
@@ -175,22 +175,26 @@ func BenchmarkComparison(b *testing.B) {
 	defer c.Stop()
 	key := runMixed(b, c, cluster.SessionConfig{ID: "key", KeyBits: 2048}, "2", 0, before)
 	sessions := 0
-	measure := func(binary string) (cpu float64) {
+	measure := func(binary string) (cpu, megabytes float64) {
 		sessions++
 		c.Binary = binary
 		config := cluster.SessionConfig{ID: fmt.Sprint("run-", sessions), Data: "../kept/run-3000/data",
 			KeySession: "key", Periods: 1, Iterations: 3, Delta: "0.5", Grace: 24 * time.Hour}
 		for _, cost := range runMixed(b, c, config, "2\nrules: reference\noutside: ignore", 0, binary) {
 			cpu += cost.CPU
+			megabytes += cost.Peak / 1e6 / float64(len(c.Banks))
 		}
-		return cpu
+		return cpu, megabytes
 	}
 	all := figures{"key-attempts": {key[0].Keygen.Attempts}}
 	for b.Loop() {
-		old, cpu := measure(before), measure(now)
-		all.add("baseline-cpu-s", old)
+		oldCPU, oldMegabytes := measure(before)
+		cpu, megabytes := measure(now)
+		all.add("baseline-cpu-s", oldCPU)
 		all.add("cpu-s", cpu)
-		all.add("ratio", old/cpu)
+		all.add("ratio", oldCPU/cpu)
+		all.add("baseline-MB", oldMegabytes)
+		all.add("MB", megabytes)
 	}
 	all.report(b)
 }
