@@ -49,7 +49,7 @@ type commandLine struct {
 	Prepare prepare.Options      `cmd:"" group:"data" main:"" help:"Convert a bank's tables or a public data set to input files."`
 	Check   check.Options        `cmd:"" group:"data" main:"" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
 	Learn   learn.Options        `cmd:"" group:"data" help:"Compute initial scores with a model trained on past reports."`
-	Alone   results.AloneOptions `cmd:"" group:"data" help:"Compute a bank's scores alone, using only its own data."`
+	Alone   results.AloneOptions `cmd:"" group:"data" help:"Compute a bank's scores from only its own data."`
 
 	Init         setup.IdentityOptions `cmd:"" group:"setup" main:"" help:"Create a party's identity, public file and configuration."`
 	ServerConfig setup.ServerOptions   `cmd:"" group:"setup" name:"server-config" help:"Generate the NATS server configuration."`

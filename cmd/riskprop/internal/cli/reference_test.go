@@ -50,13 +50,13 @@ Wherever '--config' names a party's configuration, it also accepts the folder th
 
 ## Output
 
-Results and status messages go to standard output, warnings and errors to standard error. Progress is shown only at a terminal.
-Long lines are wrapped at spaces there, and not at all in a pipe or a file. If a pipe's reader stops early, the command
-ends with status 1, and says so only if that leaves files unwritten or undeleted.
+Results and status messages go to standard output, warnings and errors to standard error. Progress is shown, and long
+lines are wrapped, only at a terminal. If the reader of a pipe exits early, the command stops with status 1, and prints
+an error only if files remain unwritten or undeleted.
 
 | Flag | Effect |
 |---|---|
-| '--json' | Standard output has one JSON value and nothing else; text goes to standard error. A command that fails early writes no JSON, so check the exit status first. See [outputs](outputs.md). Every command takes it, except the services, 'gen', 'audit export', 'audit grant', 'key export', 'key import', 'help', 'completion' and 'version'. |
+| '--json' | Writes one JSON value to standard output, and all text to standard error; 'replay' writes one value per line. A command that fails early writes no JSON, so check the exit status first. See [outputs](outputs.md). Every command accepts it, except 'server', 'worker', 'log watch', 'gen', 'audit export', 'audit grant', 'key export', 'key import', 'help', 'completion' and 'version'. |
 | '--quiet' | Suppresses progress and status messages. Warnings, errors, JSON and results remain, such as a verdict, a status table or a fingerprint. With '--json', the JSON is the only result. |
 | '--json-logs' | For services: every message is a JSON line on standard error. |
 
@@ -64,7 +64,7 @@ ends with status 1, and says so only if that leaves files unwritten or undeleted
 
 | Variable | Effect |
 |---|---|
-| 'RISKPROP_CONFIG' | The default for '--config' in commands that need a party's configuration. If it is unset, they use 'config.yaml' in the current folder, if present. Ignored by 'server', by 'check' of a folder, and by 'audit' or 'replay' of a file without '--as'. |
+| 'RISKPROP_CONFIG' | The default for '--config' in commands that need a party's configuration. If it is unset, they use 'config.yaml' in the current folder, if present. Ignored by 'server', by 'check' of a folder, by 'audit' or 'replay' of a file without '--as', and by 'audit sessions' with '--evidence' and '--consortium'. |
 | 'RISKPROP_MODULAR' | The modular arithmetic: 'auto' (default: the fastest available), 'ifma' (AVX-512 IFMA), 'avx2', 'adx' (MULX and ADX) or 'portable' (pure Go). It affects speed, not results. A value that the machine does not support is an error. |
 | 'NATS_CONTEXT', 'NATS_CREDS' and others | The login and other settings of the 'nats' CLI; see [variables and contexts](nats.md#variables-and-contexts). |
 | 'HTTPS_PROXY', 'NO_PROXY' | The proxy for connections to the servers; see [firewalls and proxies](nats.md#firewalls-and-proxies). |
@@ -139,7 +139,7 @@ func (d describedFlags) table(command *kong.Node) (text string) {
 		text = "\n| Flag | Default | Meaning |\n|---|---|---|\n" + text
 	}
 	for _, link := range slices.Sorted(maps.Keys(shared)) {
-		text += fmt.Sprintf("\nIt takes %s as %s does.\n", human.List(shared[link]), link)
+		text += fmt.Sprintf("\nIt accepts %s as %s does.\n", human.List(shared[link]), link)
 	}
 	return text
 }

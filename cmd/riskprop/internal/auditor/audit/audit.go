@@ -35,14 +35,14 @@ type Options struct {
 	Follow     bool          `help:"Show the rounds as they complete, until the session ends."`
 	Consortium string        `placeholder:"FILE" help:"Invitation or consortium file with the public keys to trust (default: from --config)."`
 
-	As             string `placeholder:"NAME" help:"Replay the side of this member, with its identity and data from --config."`
-	Identity       string `placeholder:"FILE" help:"Identity that the member used in the session, if it has new keys (default: from --config)."`
+	As             string `placeholder:"NAME" help:"Replay this member's side, with its identity and data from --config."`
+	Identity       string `placeholder:"FILE" help:"Identity that the member used in the session, if since replaced (default: from --config)."`
 	Grant          string `placeholder:"FILE" help:"Replay a member's side with a file from riskprop audit grant, and --data."`
 	PassphraseFile string `placeholder:"FILE" help:"Read the grant's passphrase from the first line of this file (mode 0600) instead of prompting."`
 	Data           string `placeholder:"DIR" help:"Folder with the member's accounts and transactions (default: from --config)."`
 	Scores         string `placeholder:"FILE" help:"Compare this file with the replayed scores."`
 
-	Compare string `placeholder:"FILE" help:"Compare the file with another copy, record by record."`
+	Compare string `placeholder:"FILE" help:"Compare the evidence with this copy, record by record."`
 	HTML    string `name:"html" placeholder:"FILE" help:"Also write the report as an HTML page."`
 	ui.Format
 	All bool `help:"Show the full report, with every round (implied by --verbose)."`

@@ -18,14 +18,14 @@ import (
 // ListOptions holds the flags of "audit sessions".
 type ListOptions struct {
 	Config     string      `placeholder:"FILE" help:"Configuration of a member or of the auditor."`
-	Consortium oneFile     `placeholder:"FILE" help:"The invitation, or the public file of an earlier consortium (default: from --config)."`
+	Consortium oneFile     `placeholder:"FILE" help:"Invitation, or an earlier consortium file (default: from --config)."`
 	Since      time.Time   `format:"2006-01-02" placeholder:"2026-01-31" help:"Omit sessions that began before this day, and earlier months."`
 	Until      flags.Month `placeholder:"MONTH" help:"Omit the months after this one, such as 2026-12."`
 	Evidence   []string    `sep:"none" placeholder:"DIR" help:"Also read the exports (.rplog) and saved heads (.rpheads) in this folder. With --consortium and no --config, read nothing else."`
 	Register   bool        `help:"Show only the register of the months. With --json, write it instead of the array of sessions."`
 	HTML       string      `name:"html" placeholder:"FILE" help:"Also write the register as an HTML page."`
 	Strict     bool        `help:"Exit with status 3 if the register has a deviation."`
-	All        bool        `help:"Show the parameters, software versions and waits of every session (implied by --verbose)."`
+	All        bool        `help:"Show the parameters, software versions and waiting times of every session (implied by --verbose)."`
 	ui.Format
 	flags.Lag
 }
@@ -95,8 +95,8 @@ type ExportOptions struct {
 	Month      flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`
 	Session    flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"Session file or id."`
 	File       string        `required:"" aliases:"out" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. An interrupted export is resumed."`
-	Consortium string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: from --config)."`
-	Alone      bool          `help:"Omit the key generation of a propagation."`
+	Consortium string        `placeholder:"FILE" help:"The consortium file that the session used (default: from --config)."`
+	Alone      bool          `help:"Omit the separate session that generated the key."`
 	flags.Lag
 }
 
@@ -123,8 +123,8 @@ type GrantOptions struct {
 	Session        flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"Session file or id."`
 	File           string        `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
 	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, instead of the log."`
-	Consortium     string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: from --config)."`
-	Identity       string        `placeholder:"FILE" help:"Identity that the member used in the session, if it has new keys (default: from --config)."`
+	Consortium     string        `placeholder:"FILE" help:"The consortium file that the session used (default: from --config)."`
+	Identity       string        `placeholder:"FILE" help:"Identity that the member used in the session, if since replaced (default: from --config)."`
 	Data           string        `placeholder:"DIR" help:"Folder with the accounts and transactions that the member used (default: from --config)."`
 	PassphraseFile string        `placeholder:"FILE" help:"Read the grant's passphrase from the first line of this file (mode 0600) instead of prompting."`
 	flags.Lag

@@ -34,7 +34,7 @@ type Options struct {
 	Dir     flags.Folder  `arg:"" optional:"" help:"A bank's data folder, named after the bank, or a folder of such folders."`
 	Data    flags.Folder  `placeholder:"DIR" xor:"data" help:"Same as the folder argument."`
 	Config  string        `placeholder:"FILE" xor:"data" help:"Take the data folder and the participants from a member's configuration."`
-	Session string        `placeholder:"FILE" help:"Session file to check against (default: the terms of demo)."`
+	Session string        `placeholder:"FILE" help:"Session file to check against (default: the demo's settings)."`
 	With    []config.Name `placeholder:"BANK,…" help:"Other banks that take part (default: those with a folder, or else all named in the transactions)."`
 	ui.Format
 }

@@ -32,7 +32,7 @@ type Options struct {
 	Bank     config.Name  `placeholder:"NAME" help:"The bank's name in its transactions (default: the folder name)."`
 	Seed     uint64       `default:"1" help:"Random seed; the same seed gives the same scores."`
 
-	HideReports bool     `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
+	HideReports bool     `help:"Give reported accounts the model's score too. Their score of 1 stays in the bank, as private_score."`
 	MeanScore   *float64 `placeholder:"MEAN" help:"Scale the scores to the mean that the banks have agreed on, such as 0.01. Only accounts reported for the --data month then score 1. With too few reports to train, the existing scores are scaled."`
 
 	History        []flags.Folder `xor:"history" placeholder:"DIR,…" help:"Folders of earlier months to train on, oldest first."`

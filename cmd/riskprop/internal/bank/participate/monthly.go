@@ -24,7 +24,7 @@ type MonthlyOptions struct {
 	Month   string `placeholder:"2026-11" help:"Run only this month: YYYY-MM or last (default: last month in UTC and all open months)."`
 	DryRun  bool   `xor:"accept" help:"Try every step before the session on a temporary copy, without sending data."`
 	Accept  bool   `xor:"accept" help:"Accept the alarms shown by the previous run, then exit."`
-	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz at this address."`
+	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz at this address (default: from --config)."`
 	ui.Format
 	ui.LogOptions
 }

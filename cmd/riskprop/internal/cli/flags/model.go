@@ -17,9 +17,9 @@ type Model struct {
 	HubLimit   *uint32        `placeholder:"N" help:"With --method neighbourhood: lower the scores of accounts with more than N counterparties, such as 100; 0 means no limit."`
 	Iterations uint32         `default:"3" help:"Iterations per period."`
 	Delta      fixed.Schedule `default:"0.8" help:"Share of a score that comes from the account's payers, in [0, 1): a single number, one per iteration (0.5,0.4,0.3), or {a,b} for a/i^b in iteration i = 1, 2, …"`
-	Rules      string         `enum:"own_funds,reference" default:"own_funds" help:"Income rules (${enum}). With own_funds, the own_funds column counts as income, and an account without income keeps its score."`
+	Rules      string         `enum:"own_funds,reference" default:"own_funds" help:"Income rules: own_funds or reference. With own_funds, the own_funds column counts as income, and an account without income keeps its score."`
 	LeaveOut   []string       `placeholder:"KIND" help:"Kinds of transactions to ignore, such as wages."`
-	Outside    string         `enum:"income,ignore" default:"income" help:"Whether money from non-member banks counts as income, with a score of 0 (${enum})."`
+	Outside    string         `enum:"income,ignore" default:"income" help:"How to treat money from non-member banks: income (with a score of 0) or ignore."`
 }
 
 // Parameters validates the flags and converts them to [config.Parameters].

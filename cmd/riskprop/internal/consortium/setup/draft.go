@@ -21,7 +21,7 @@ type Connection struct {
 	Server        []string `placeholder:"URL" help:"For a run without an invitation: the address of each NATS server."`
 	SharedAccount bool     `help:"With --server: all parties use one NATS account, in which each can block or delete the log."`
 	CA            string   `name:"ca" placeholder:"FILE" help:"With --server: the servers' CA, which turns on TLS (default: the system's)."`
-	AllowNonTLS   bool     `name:"allow-non-tls" help:"With --server: accept nats:// for another machine, on a private network."`
+	AllowNonTLS   bool     `name:"allow-non-tls" help:"With --server: allow nats:// (no TLS) to a remote server on a private network."`
 	Log           string   `placeholder:"NAME" help:"With --server: the name of the log, the same at all parties (default: RISK)."`
 }
 

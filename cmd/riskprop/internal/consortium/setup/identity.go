@@ -24,8 +24,8 @@ type IdentityOptions struct {
 	Dir            flags.Folder `placeholder:"DIR" help:"Folder for the files; created if missing (default: the party's name)."`
 	Role           string       `default:"member" enum:"member,auditor,operator" help:"member, auditor or operator."`
 	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and encrypt the identity with it."`
-	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Take the passphrase from the first line of a file of mode 0600."`
-	Renew          string       `placeholder:"FILE" help:"Keep the keys, the role and the passphrase of this identity, and give it new credentials for the servers."`
+	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Read the passphrase from the first line of this file (mode 0600)."`
+	Renew          string       `placeholder:"FILE" help:"Give this identity new NATS credentials, but keep its keys, role and passphrase."`
 	Connection
 	ui.Format
 }

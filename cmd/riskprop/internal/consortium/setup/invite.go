@@ -26,12 +26,12 @@ type InviteOptions struct {
 	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
 	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current month; all months for a new invitation)."`
 	Repeat   string   `placeholder:"2026-11" help:"Allow one more run of this month; any files given apply only to it."`
-	Version  int      `name:"format" placeholder:"N" help:"Invitation version: initially 2, or 1 for riskprop 0.3.0."`
-	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
+	Version  int      `name:"format" placeholder:"N" help:"Invitation version (initially 2). Use 1 for riskprop 0.3.0."`
+	Accounts string   `placeholder:"DIR" help:"Also update accounts.conf in this output folder of server-config."`
 	DryRun   bool     `help:"Show what would change, and write nothing."`
 
 	SharedAccount *bool `negatable:"" help:"All parties use one NATS account, in which each can block or delete the log."`
-	AllowNonTLS   bool  `name:"allow-non-tls" help:"Accept nats:// for the other machines of --server, on a private network."`
+	AllowNonTLS   bool  `name:"allow-non-tls" help:"Allow nats:// (no TLS) to a remote server on a private network."`
 	ui.Format
 }
 

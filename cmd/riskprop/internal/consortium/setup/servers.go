@@ -31,16 +31,16 @@ import (
 type ServerOptions struct {
 	Publics     []string     `arg:"" optional:"" name:"file" help:"Public files of all parties that may connect."`
 	Consortium  string       `placeholder:"FILE" help:"An invitation or consortium file, instead of the public files."`
-	Out         flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing. If it has a viewer.pub, that key gets a read-only login."`
+	Out         flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing. If it contains viewer.pub, that key gets a read-only login."`
 	Servers     int          `default:"1" help:"Number of servers: 1, or 3, of which one may fail."`
 	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Host name or address of each server, or one host for all, on consecutive ports (default: ${default})."`
 	Listen      string       `placeholder:"ADDRESS" help:"Address that the servers listen on (default: --host if it is an IP address, otherwise all interfaces)."`
 	Port        int          `default:"4222" help:"Port for the parties."`
 	RoutePort   int          `default:"6222" help:"Port for the other servers."`
-	MonitorPort int          `default:"8222" help:"Port for monitoring, on the loopback interface; 0: none."`
+	MonitorPort int          `default:"8222" help:"Port for monitoring, on the loopback interface; 0 disables it."`
 	WSSPort     int          `name:"websocket-port" placeholder:"PORT" help:"Additional port for parties that use wss://, such as 443."`
 	MaxStore    byteSize     `placeholder:"SIZE" help:"Storage limit of each server, such as 90GB (default: 75% of the free space)."`
-	Home        string       `placeholder:"DIR" help:"Where the servers find the files and keep their store (default: the folder of --out)."`
+	Home        string       `placeholder:"DIR" help:"Folder on the servers for these files and the store (default: --out)."`
 	DevCA       bool         `name:"dev-ca" help:"Generate a CA and one-year certificates, for development only."`
 	TLSCert     string       `name:"tls-cert" placeholder:"FILE" help:"Path of the TLS certificate on each server, relative to --home. It must allow serverAuth, match the host name and include any intermediate certificates."`
 	TLSKey      string       `name:"tls-key" placeholder:"FILE" help:"Path of the certificate's key on each server."`

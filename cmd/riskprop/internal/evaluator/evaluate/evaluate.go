@@ -37,7 +37,7 @@ type Options struct {
 	Scenario     string       `default:"base" placeholder:"NAME" help:"Scenario to generate, such as one-bank. An unknown name lists the choices."`
 	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With --months, applies to the first month, which is only for training. With 0, scores come from cash. Applies to a single month of --data only if set explicitly."`
 	WholeSchemes bool         `help:"Mark either all or none of a scheme's accounts as reported."`
-	Data         flags.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv; or months, as gen --months writes them."`
+	Data         flags.Folder `placeholder:"DIR" help:"Data to evaluate: one subfolder per bank, with the known launderers in labels.csv, or the output of gen --months."`
 	History      flags.Folder `placeholder:"DIR" help:"With --data: an earlier month of the same banks, whose reports train the models for the new month."`
 	AlertShare   float64      `default:"0.02" placeholder:"SHARE" help:"Share of the accounts released in the 'alerts' rows; 0 omits those rows."`
 	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Standard deviation of the noise in the 'noise' rows."`
@@ -47,7 +47,7 @@ type Options struct {
 	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead; with --months, also mean_score."`
 	Sweep        bool         `help:"Also vary each limit separately, and infer scores with chains of accounts and from twelve runs. With --months: also try unscaled scores, visible reports, and a bank without a model."`
 	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the flow method, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
-	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
+	Cases        bool         `help:"Measure only how well the report's cases match the laundering schemes or, with --data, their sizes."`
 	ui.Format
 
 	meanScore     float64 // target mean of the scaled scores in a multi-month evaluation

@@ -17,7 +17,7 @@ type Options struct {
 	Out          flags.Folder `required:"" placeholder:"DIR" help:"New or empty folder for the data."`
 	Banks        int          `default:"3" help:"Number of banks, 3 to 31."`
 	Accounts     int          `default:"120" help:"Total accounts across all banks."`
-	Transactions int          `default:"360" help:"Total transactions across all banks. Ignored with --labelled."`
+	Transactions int          `default:"360" help:"Total transactions across all banks. Ignored with --labelled or --months."`
 	Periods      int          `default:"1" help:"Periods over which the transactions are spread."`
 	Seed         uint64       `default:"1" help:"Random seed; the same seed gives the same data."`
 	Labelled     bool         `help:"Generate four weeks of a synthetic economy with money laundering, and list the launderers in each bank's labels.csv."`

@@ -27,7 +27,7 @@ import (
 type BackupOptions struct {
 	Operator
 	Out  flags.Folder `required:"" placeholder:"DIR" help:"Folder for backups. Each gets a subfolder named after the log and the time."`
-	Keep int          `placeholder:"N" help:"Keep only the N newest backups of each log, or one of a finished log (default: all). A backup with records missing from the new one is never deleted."`
+	Keep int          `placeholder:"N" help:"Keep only the N newest backups of each log, or one of a finished log (default: all). Never deletes a backup with records that are missing from the new one."`
 
 	WithoutCommon bool `help:"Skip the common stream if no server can read it. A restore rebuilds it from the members' streams."`
 	ui.Format

@@ -24,7 +24,7 @@ import (
 
 // RetireOptions holds the flags of the "log retire" command.
 type RetireOptions struct {
-	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or the operator. It must name the current log."`
+	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or the operator, already switched to a newer log."`
 	Log    string `arg:"" help:"Name of the log to retire."`
 	Force  bool   `help:"Delete the log even if members have written to it after they consented. All consents are still needed."`
 	ui.Format
