@@ -17,7 +17,6 @@ var monthAccounts = flag.Int("month-accounts", 75_000, "accounts in BenchmarkMon
 // "local" exclude the session's rounds. Metrics named "strict" also count functions matching
 // singleTasks as serial.
 func BenchmarkMonth(b *testing.B) {
-	b.Setenv("PROFILE_MONTH", "1")
 	binaries := map[string]string{"": buildProfiled(b, "")}
 	if *baseline != "none" {
 		binaries["baseline-"] = buildProfiled(b, *baseline)

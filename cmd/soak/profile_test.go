@@ -11,7 +11,7 @@ import (
 )
 
 // profiling is Go source, without a package clause, that makes a party write a CPU profile next to
-// its configuration. If PROFILE_MONTH is set, "monthly" and its child processes write
+// its configuration. Under "bench --only month", "monthly" and its child processes write
 // MONTH.local.*.pprof in the bank's folder.
 const profiling = `
 
@@ -23,7 +23,7 @@ func init() {
 		pprof.StartCPUProfile(file)
 	}
 	// Of bench's calls, only those that run a month have --json-logs.
-	if os.Getenv("PROFILE_MONTH") != "" && os.Args[1] == "monthly" && slices.Contains(os.Args, "--json-logs") {
+	if os.Args[1] == "monthly" && slices.Contains(os.Args, "--json-logs") {
 		month := os.Args[slices.Index(os.Args, "--month")+1]
 		os.Setenv("PROFILE_PREFIX", filepath.Join(filepath.Dir(os.Getenv("RISKPROP_CONFIG")), month))
 	}
