@@ -41,8 +41,8 @@ func BenchmarkGMP(b *testing.B) {
 		cs, ds := vector(long, c, products), vector(long, d, products)
 		fixed, alphas := long.FixedBase(c, bits/2), slices.Repeat([]*big.Int{alpha}, powers)
 
-		w := short.context.worker(4 + e.steps.columns)
-		px, py, work, t := w.take(1), w.take(1), w.take(2), w.take(e.steps.columns)
+		w := short.context.worker(6 + e.steps.columns)
+		px, py, work, t := w.take(1), w.take(1), w.take(4), w.take(e.steps.columns)
 		for l := range e.lanes {
 			w.setBase(px, l, x, n)
 			w.setBase(py, l, y, n)
