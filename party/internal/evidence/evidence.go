@@ -19,6 +19,7 @@ package evidence
 import (
 	"bytes"
 	"cmp"
+	"crypto/fips140"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -124,7 +125,7 @@ func checkKind(path string) error {
 }
 
 // readDocuments parses evidence.json and consortium.yaml. Errors wrap [ErrOther] for an unsupported
-// file type or version, and [archive.ErrDamaged] otherwise.
+// file type or version, and [archive.ErrDamaged] for invalid contents.
 func (f *File) readDocuments() error {
 	text, consortium := f.Log.Document(contentsFile), f.Log.Document(consortiumFile)
 	if text == nil && f.Log.Document(headsFile) != nil {
@@ -146,6 +147,9 @@ func (f *File) readDocuments() error {
 		return fmt.Errorf("%s: %w; %w", contentsFile, err, archive.ErrDamaged)
 	}
 	f.Consortium, err = config.ParseConsortium(consortiumFile, consortium)
+	if err != nil && fips140.Enforced() {
+		return err // this mode rejects every consortium, so the file may well be intact
+	}
 	if err != nil {
 		return fmt.Errorf("%w; %w", err, archive.ErrDamaged)
 	}
