@@ -24,7 +24,7 @@ type InviteOptions struct {
 	CA       string   `name:"ca" placeholder:"FILE" help:"The servers' CA, or none (the initial setting) for a public CA."`
 	Log      string   `placeholder:"NAME" help:"Log name, starting at --from (initially RISK). RISK-YEAR or RISK-MONTH gives one log per period."`
 	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
-	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current month; all months for a new invitation)."`
+	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current month). A new invitation covers all months, or starts last month if it has a log per period."`
 	Repeat   string   `placeholder:"2026-11" help:"Allow one more run of this month; any files given apply only to it."`
 	Version  int      `name:"format" placeholder:"N" help:"Invitation version (initially 2). Use 1 for riskprop 0.3.0."`
 	Accounts string   `placeholder:"DIR" help:"Also update accounts.conf in this output folder of server-config."`
