@@ -1,10 +1,12 @@
 package main
 
 import (
+	"archive/zip"
 	"bytes"
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,91 +17,157 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"riskprop/bus/disk"
 	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/config"
 	"riskprop/party/partytest/long"
 )
 
-var release = flag.String("release", "", "make the files of a release, such as v0.4.0, in testdata/releases")
+var (
+	release          = flag.String("release", "", "write the fixtures of this release, such as v0.6.0")
+	releaseScenarios = flag.String("scenarios", "", "with -release: comma-separated scenarios whose formats changed")
+)
+
+const releases = "testdata/releases"
+
+// scenarios lists the sets of fixtures that a release can store. Each has a script that writes it
+// to a folder below $RELEASE, and a size limit.
+var scenarios = map[string]struct {
+	script, folder string
+	maxBytes       int64
+}{
+	"sessions": {"make.txtar", ".", 1_200_000},
+	"invited":  {"make6.txtar", "invited", 2_400_000},
+	"months":   {"makemonths.txtar", "months", 4_000_000},
+	"shared":   {"makeshared.txtar", "shared", 2_500_000},
+	"owners":   {"makeowners.txtar", "owners", 2_000_000},
+	"mappings": {"makemappings.txtar", "mappings", 100_000},
+}
+
+// readers lists the scripts that read fixtures. Each runs on every release that contains its path.
+var readers = []struct{ path, script string }{
+	{"run.rplog", releases + "/read.txtar"},
+	{"flow.rplog", releases + "/read5.txtar"},
+	{"flow.rplog", "testdata/compat/requests.txtar"},
+	{"invited", releases + "/read6.txtar"},
+	{"months", releases + "/readmonths.txtar"},
+	{"shared", releases + "/readshared.txtar"},
+	{"owners", releases + "/readowners.txtar"},
+	{"mappings", releases + "/readmappings.txtar"},
+}
 
 // TestReleases checks that this version reads the files written by each release and produces the
-// same results. Generate a release's fixtures with
+// same results. The fixtures of releases up to 0.5.0 are folders. Later releases have one zip
+// archive, with only the scenarios whose formats changed. Generate it with
 //
-//	go test ./cmd/riskprop -run Releases -release v0.4.0 \
-//		-ldflags "-X riskprop/party/config.version=0.4.0"
+//	go test ./cmd/riskprop -run Releases -release v0.6.0 -scenarios owners,mappings \
+//		-ldflags "-X riskprop/party/config.version=0.6.0"
 //
-// immediately before releasing, and never change them afterwards.
+// immediately before releasing, and never change it afterwards.
 func TestReleases(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
-	const releases = "testdata/releases"
 	if *release != "" {
-		if version := strings.TrimPrefix(*release, "v"); config.Build() != version {
-			t.Fatalf(`the files would record the version %q: add -ldflags "-X riskprop/party/config.version=%s"`, config.Build(), version)
-		}
-		folder, err := filepath.Abs(filepath.Join(releases, *release))
-		if err != nil {
-			t.Fatal(err)
-		}
-		makeRelease(t, releases+"/make.txtar", folder, folder, 1_200_000)
-		makeRelease(t, releases+"/make6.txtar", folder, folder+"/invited", 2_400_000)
-		makeRelease(t, releases+"/makemonths.txtar", folder, folder+"/months", 4_000_000)
-		makeRelease(t, releases+"/makeshared.txtar", folder, folder+"/shared", 2_500_000)
+		writeRelease(t)
 	}
-	folders, err := filepath.Glob(releases + "/v*")
-	if err != nil || len(folders) == 0 {
-		t.Fatal(folders, err)
+	paths, err := filepath.Glob(releases + "/v*")
+	if err != nil || len(paths) == 0 {
+		t.Fatal(paths, err)
 	}
-	for _, folder := range folders {
-		t.Run(filepath.Base(folder), func(t *testing.T) {
+	for _, path := range paths {
+		t.Run(strings.TrimSuffix(filepath.Base(path), ".zip"), func(t *testing.T) {
 			t.Parallel()
-			scripts := []string{releases + "/read.txtar"}
-			if filepath.Base(folder) != "v0.1.0" { // the only release without protocol 5
-				scripts = append(scripts, releases+"/read5.txtar", "testdata/compat/requests.txtar")
-			}
-			if _, err := os.Stat(folder + "/invited"); err == nil { // release 0.3.0 and later
-				scripts = append(scripts, releases+"/read6.txtar")
-			}
-			if _, err := os.Stat(folder + "/months"); err == nil { // release 0.4.0 and later
-				scripts = append(scripts, releases+"/readmonths.txtar")
-			}
-			if _, err := os.Stat(folder + "/shared"); err == nil { // release 0.5.0 and later
-				scripts = append(scripts, releases+"/readshared.txtar")
-			}
-			if long.Sampled() && *release == "" {
-				// Skip the protocol scripts, whose encrypted files take a second each to open.
-				scripts = slices.DeleteFunc(scripts, regexp.MustCompile(`/read\d*\.txtar$`).MatchString)
-			}
-			if len(scripts) == 0 {
-				long.Test(t)
-			}
-			runScripts(t, testscript.Params{Files: scripts}, func(env *testscript.Env) error {
-				port, err := linktest.FreePorts(1)
-				if err != nil {
-					return err
-				}
-				env.Setenv("PORT", strconv.Itoa(port))
-				return copyRelease(env.WorkDir, folder, port)
-			})
+			readRelease(t, openRelease(t, path))
 		})
 	}
 }
 
-// makeRelease runs script to write release fixtures to outDir. Key generation takes a random number
-// of rounds, all of which are recorded, so it retries until the files fit in maxBytes.
-func makeRelease(t *testing.T, script, release, outDir string, maxBytes int64) {
+// openRelease returns the fixtures in the folder or zip archive at path.
+func openRelease(t *testing.T, path string) fs.FS {
+	if filepath.Ext(path) != ".zip" {
+		return os.DirFS(path)
+	}
+	data, err := os.ReadFile(path)
+	clitest.Check(t, err)
+	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	clitest.Check(t, err)
+	return archive
+}
+
+// readRelease runs the scripts that read a release's fixtures, each on its own copy.
+func readRelease(t *testing.T, fixtures fs.FS) {
+	var scripts []string
+	for _, reader := range readers {
+		if _, err := fs.Stat(fixtures, reader.path); err == nil {
+			scripts = append(scripts, reader.script)
+		}
+	}
+	if len(scripts) == 0 {
+		t.Fatal("no script reads these fixtures")
+	}
+	if long.Sampled() && *release == "" {
+		// Skip the protocol scripts, whose encrypted files take a second each to open.
+		scripts = slices.DeleteFunc(scripts, regexp.MustCompile(`/read\d*\.txtar$`).MatchString)
+	}
+	if len(scripts) == 0 {
+		long.Test(t)
+	}
+	runScripts(t, testscript.Params{Files: scripts}, func(env *testscript.Env) error {
+		port, err := linktest.FreePorts(1)
+		if err != nil {
+			return err
+		}
+		env.Setenv("PORT", strconv.Itoa(port))
+		return copyRelease(env.WorkDir, fixtures, port)
+	})
+}
+
+// writeRelease runs the scenarios named by -scenarios and stores their files in the archive of the
+// release named by -release. It refuses to replace an archive, which may have been released.
+func writeRelease(t *testing.T) {
+	if version := strings.TrimPrefix(*release, "v"); config.Build() != version {
+		t.Fatalf(`the files would record the version %q: add -ldflags "-X riskprop/party/config.version=%s"`,
+			config.Build(), version)
+	}
+	var data bytes.Buffer
+	archive := zip.NewWriter(&data)
+	for name := range strings.SplitSeq(*releaseScenarios, ",") {
+		scenario, ok := scenarios[name]
+		if !ok {
+			t.Fatalf("unknown scenario %q: pass -scenarios with some of %v", name, slices.Sorted(maps.Keys(scenarios)))
+		}
+		root := t.TempDir()
+		makeScenario(t, releases+"/"+scenario.script, root, filepath.Join(root, scenario.folder), scenario.maxBytes)
+		clitest.Check(t, archive.AddFS(os.DirFS(root)))
+	}
+	clitest.Check(t, archive.Close())
+	clitest.Check(t, disk.Create(filepath.Join(releases, *release+".zip"), data.Bytes(), disk.Public))
+}
+
+// makeScenario runs script, which writes fixtures to outDir below root. Key generation takes a random
+// number of rounds, all of which are recorded, so it retries until the files fit in maxBytes.
+func makeScenario(t *testing.T, script, root, outDir string, maxBytes int64) {
 	write := func(t *testing.T) {
 		port := clitest.FreePorts(t, 1)
 		runScripts(t, testscript.Params{Files: []string{script}}, func(env *testscript.Env) error {
-			env.Setenv("RELEASE", release)
+			env.Setenv("RELEASE", root)
 			env.Setenv("PORT", strconv.Itoa(port))
 			return os.RemoveAll(outDir)
 		})
 	}
-	for t.Run("make", write) && folderSize(t, outDir) > maxBytes {
-		t.Logf("the files take %d bytes, and may take %d: making them again", folderSize(t, outDir), maxBytes)
+	const attempts = 20
+	for range attempts {
+		if !t.Run("make", write) {
+			t.FailNow()
+		}
+		size := folderSize(t, outDir)
+		if size <= maxBytes {
+			return
+		}
+		t.Logf("the files take %d bytes, and may take %d: making them again", size, maxBytes)
 	}
+	t.Fatalf("%s exceeded its size limit %d times", script, attempts)
 }
 
 // folderSize returns the total size in bytes of the files under folder.
@@ -119,25 +187,21 @@ func folderSize(t *testing.T, folder string) (size int64) {
 
 // copyRelease copies a release's fixtures with owner-only permissions, and sets the server port in
 // the YAML files to port.
-func copyRelease(to, from string, port int) error {
-	return filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		rest, err := filepath.Rel(from, path)
+func copyRelease(to string, from fs.FS, port int) error {
+	return fs.WalkDir(from, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 		if entry.IsDir() {
-			return os.MkdirAll(filepath.Join(to, rest), 0o700)
+			return os.MkdirAll(filepath.Join(to, path), 0o700)
 		}
-		data, err := os.ReadFile(path)
+		data, err := fs.ReadFile(from, path)
 		if err != nil {
 			return err
 		}
 		if filepath.Ext(path) == ".yaml" {
 			data = bytes.ReplaceAll(data, []byte(":4222"), fmt.Append(nil, ":", port))
 		}
-		return os.WriteFile(filepath.Join(to, rest), data, 0o600)
+		return os.WriteFile(filepath.Join(to, path), data, 0o600)
 	})
 }
