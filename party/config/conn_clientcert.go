@@ -32,11 +32,17 @@ func readKeyPair(certSetting, certPath, keySetting, keyPath string) (*tls.Certif
 	// Omit certPath from this error, in case the user entered PEM text with a private key instead
 	// of a path.
 	if _, err := os.Stat(certPath); err != nil && !os.IsPermission(err) {
-		return nil, fmt.Errorf("%s: file not found: set it to the path of the client certificate", certSetting)
+		return nil, fmt.Errorf("%s: file not found: set it to the absolute path of the client certificate",
+			certSetting)
 	}
 	cert, err := readFile(certPath, nil)
 	if err != nil {
 		return nil, err
+	}
+	// Detect swapped files here, or readSecretFile would report the certificate as an exposed secret.
+	if bytes.Contains(cert, []byte("PRIVATE KEY-----")) && !bytes.Contains(cert, []byte("CERTIFICATE-----")) {
+		return nil, fmt.Errorf("%s contains a private key instead of a certificate: check whether %s and %s "+
+			"are swapped", certPath, certSetting, keySetting)
 	}
 	key, err := readSecretFile(keySetting, keyPath)
 	if err != nil {

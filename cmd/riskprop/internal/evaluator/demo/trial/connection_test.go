@@ -75,6 +75,8 @@ func TestClientCertificates(t *testing.T) {
 				{"", "", "requires a client certificate"},
 				{own.cert, "", "only NATS_CERT is set"},
 				{own.cert, other.key, "does not match"},
+				{own.key, own.cert, "swapped"},
+				{"elsewhere/cert.pem", own.key, "absolute path"},
 				{other.cert, other.key, "refuses the client certificate"},
 			} {
 				use(c.cert, c.key)
