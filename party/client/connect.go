@@ -81,7 +81,8 @@ func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	remedy := "check that the operator uses the same name, and has run riskprop log create (in Go, CreateLog), " +
 		"or log restore if it was lost"
 	if jet.IsTrialName(name) {
-		remedy = "use the login that set up the trial, or run riskprop demo --setup again"
+		remedy = "use the login that set up the trial or, if it was torn down, " +
+			"run riskprop demo --setup with a new folder"
 	}
 	return fmt.Errorf("the servers have no log %s in this login's account: %s", name, remedy)
 }

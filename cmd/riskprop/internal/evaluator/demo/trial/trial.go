@@ -85,7 +85,7 @@ func (t Trial) Setup(ctx context.Context, u *ui.UI) error {
 func (t Trial) checkUnused() error {
 	if p, err := config.Load(operatorFile(t.Dir), config.ParseParty); err == nil && isTrial(p) {
 		return fmt.Errorf("%s already contains the trial %s: choose a new folder, "+
-			"or run riskprop demo --teardown %s before you remove this one", t.Dir, p.Log, human.ShellWord(t.Dir))
+			"or remove this one once riskprop demo --teardown %s has deleted its streams", t.Dir, p.Log, human.ShellWord(t.Dir))
 	}
 	return folders.Unused(t.Dir)
 }

@@ -215,6 +215,9 @@ func TestLogIsGone(t *testing.T) {
 		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "have no log TRIAL-") {
 			t.Errorf("%s: %+v", command, got)
 		}
+		if !strings.Contains(got.Stderr, "new folder") { // --setup refuses the old one
+			t.Errorf("%s does not advise a new folder: %s", command, got.Stderr)
+		}
 	}
 }
 
