@@ -135,6 +135,19 @@ func impliedSession(c *kong.Context) (string, error) {
 // The command line itself may be valid.
 type configError struct{ error }
 
+// firstPartyFolder returns the first subfolder of dir that contains a configuration, or "" if there
+// is none.
+func firstPartyFolder(dir string) string {
+	entries, _ := os.ReadDir(dir) // an unreadable folder has nothing to suggest
+	for _, entry := range entries {
+		folder := filepath.Join(dir, entry.Name())
+		if _, err := os.Stat(filepath.Join(folder, defaultConfig)); err == nil {
+			return folder
+		}
+	}
+	return ""
+}
+
 const addConfig = "add -c FOLDER, with the folder that riskprop init created"
 
 // adviseConfig appends a remedy to an error about a missing config.yaml or consortium.yaml. An
@@ -148,6 +161,9 @@ func adviseConfig(err error) error {
 	case failed.Path == defaultConfig:
 		return fmt.Errorf("%w: %s", err, addConfig)
 	case name == defaultConfig:
+		if party := firstPartyFolder(filepath.Dir(failed.Path)); party != "" {
+			return fmt.Errorf("%w: --config needs one party's folder, such as %s", err, party)
+		}
 		return fmt.Errorf("%w: --config needs one party's folder, which riskprop init creates", err)
 	case name == "consortium.yaml":
 		return fmt.Errorf("%w: get this file from the operator, or accept an invitation with riskprop join", err)
