@@ -50,6 +50,10 @@ func versionProblem(version string, member, cluster bool) *Problem {
 		reset.Cause += " (it stalls while a party is connected to the leader of its consumer)"
 		reset.Warning = true
 	}
+	if reset != nil && versionProblem(version, false, cluster) == nil {
+		reset.Remedy += "; if all parties use one NATS account, set shared_account: true instead " +
+			"(in Go, Config.SharedAccount)"
+	}
 	return reset
 }
 

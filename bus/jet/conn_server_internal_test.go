@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go"
@@ -62,6 +63,16 @@ func TestMinimumServerVersions(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%v: %+v, want %+v", server, got, want)
+		}
+	}
+}
+
+// A party that forgot to declare its shared account needs a setting, not a newer server.
+func TestVersionRemedySuggestsSharedAccount(t *testing.T) {
+	for version, want := range map[string]bool{"2.9.25": false, "2.10.27": true, "2.14.3": true} {
+		remedy := versionProblem(version, true, false).Remedy
+		if strings.Contains(remedy, "shared_account") != want {
+			t.Errorf("%s: %s", version, remedy)
 		}
 	}
 }
