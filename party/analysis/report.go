@@ -237,7 +237,7 @@ func (r *Result) render(p reportView) []byte {
 		"graph": r.graph, "inBackground": r.inBackground,
 		"mainSource": explain.mainSource, "rankLine": explain.rankLine, "arithmetic": explain.explainScore,
 		"linked": (*Entry).isFlagged, "outsider": r.Run.outsider,
-		"earned": r.earnedView, "alone": r.placeAlone,
+		"earned": r.earnedView, "alone": r.listedAlone,
 		"rows": r.rowCounts, "idle": r.idle, "revealed": r.revealed,
 		"settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions, "file": r.Run.FileName, "totals": r.totals,

@@ -23,6 +23,15 @@ func (r *Result) placeAlone(a Account) int {
 	return a.RankAlone - above
 }
 
+// listedAlone returns a's rank alone for the report's table, or 0 if a has no risk alone. Such
+// accounts all tie, so any number would suggest an order that does not exist.
+func (r *Result) listedAlone(a Account) int {
+	if !r.Run.hasRisk(a.Alone()) {
+		return 0
+	}
+	return r.placeAlone(a)
+}
+
 // raised reports whether the other banks have added to the score of an account.
 func (a Account) raised() bool {
 	return !a.Withheld && !a.Local && a.Final-a.Alone() > alertExactness*a.Final
@@ -65,6 +74,8 @@ func (x explainer) ranks(a Account) string {
 		return fmt.Sprintf("ranks %s of %d", alone, opened)
 	case a.Local:
 		return fmt.Sprintf("ranks %s of %d by its score alone", joint, opened)
+	case !x.Run.hasRisk(a.Alone()) && !x.Run.hasRisk(a.Final):
+		return "shows no risk in this run, either jointly or alone"
 	case a.Rank == x.placeAlone(a):
 		return fmt.Sprintf("ranks %s of %d, both jointly and alone", joint, opened)
 	case a.Rank < x.placeAlone(a):
