@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ type recording struct {
 	File    string
 	Monthly bool   // whether File is the base name of a labels file shared by all months
 	Month   string // month of the payments, if known
+	Span    string // range of the payments' months, if Month misrepresents them; see [Result.span]
 	Command string // command that rebuilds the report
 	ledger.JournalLayout
 
@@ -25,8 +27,39 @@ func newRecording(r *Result) recording {
 	if source.Monthly { // omit the folder, whose path may differ between a service and its users
 		source.Path = filepath.Base(source.Path)
 	}
-	return recording{File: source.Path, Monthly: source.Monthly, Month: r.month(), Command: r.reportCommand(),
-		JournalLayout: r.Labels.Layout, result: r}
+	return recording{File: source.Path, Monthly: source.Monthly, Month: r.month(), Span: r.span(),
+		Command: r.reportCommand(), JournalLayout: r.Labels.Layout, result: r}
+}
+
+// span returns the range of the payments' months, such as "2026-01 to 2026-06". It returns "" if
+// the session has a month, or if at most a tenth of the dated rows lie outside [Result.month].
+func (r *Result) span() string {
+	if r.Run.month() != "" || r.month() == "" {
+		return ""
+	}
+	var first, last ledger.Date
+	var dated int
+	rows := make(map[ledger.Date]int) // number of rows by month, as YYYYMM
+	for _, row := range r.book().List {
+		if row.Date <= ledger.BadDate {
+			continue
+		}
+		first = min(cmp.Or(first, row.Date), row.Date)
+		last = max(last, row.Date)
+		rows[row.Date/100]++
+		dated++
+	}
+	monthOf := func(date ledger.Date) string { return ledger.Outcome{Date: date}.Month() }
+	var outside int
+	for month, n := range rows {
+		if monthOf(100*month+1) != r.month() {
+			outside += n
+		}
+	}
+	if 10*outside <= dated {
+		return ""
+	}
+	return monthOf(first) + " to " + monthOf(last)
 }
 
 // Choices returns, for each possible outcome of alert e, the line to add to the labels file. It

@@ -2,6 +2,8 @@ package analysis
 
 import (
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"riskprop/party/ledger"
@@ -24,6 +26,39 @@ func TestChoicesWithoutDates(t *testing.T) {
 		r.Freeze()
 		if got := newRecording(r).Choices(r.Cases()[0].Alerts[0]); !maps.Equal(got, want) {
 			t.Errorf("%q: the lines are %v, want %v", labels, got, want)
+		}
+	}
+}
+
+// The page names a single month only if the session or nearly all payments have one. The month for
+// recording outcomes is the same either way.
+func TestPaymentsOfManyMonths(t *testing.T) {
+	spread := []string{"2021-03-01", "2023-10-02", "2023-10-03", "2025-01-04"}
+	stray := append(slices.Repeat([]string{"2023-10-02"}, 10), "2023-09-30")
+	for _, c := range []struct {
+		dates        []string
+		covers, want string
+	}{
+		{spread, "", "2021-03 to 2025-01"}, {spread, "2023-10", "2023-10"}, {stray, "", "2023-10"},
+	} {
+		rows := "id_source,bank_source,id_destination,bank_destination,amount,date\n"
+		for _, date := range c.dates {
+			rows += "x,there,a,here,10," + date + "\n"
+		}
+		l, err := ledger.Read(ledger.DefaultRules().Itemized(), "here", banks,
+			ledger.File{Data: []byte("id,risk_score\na,0\n")}, ledger.File{Data: []byte(rows)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1,
+			Parameters: map[string]string{"covers": c.covers}}
+		r := newResult(run, l, []ledger.Score{{ID: "a", Final: 0.5}})
+		r.Freeze()
+		if !strings.Contains(string(r.html()), `<th scope="row">`+c.want+"</th>") {
+			t.Errorf("%v, covering %q: the page has no row for %s", c.dates, c.covers, c.want)
+		}
+		if got := r.Earned().Months[0].Month; got != "2023-10" {
+			t.Errorf("%v, covering %q: earned.json has the month %q, want 2023-10", c.dates, c.covers, got)
 		}
 	}
 }
