@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"riskprop/party/config"
 )
 
 func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
@@ -95,6 +97,38 @@ func TestCashRulesReportDroppedAccounts(t *testing.T) {
 		}
 		if o := prepare(t, lines(mapping+" / missing: [T]"), table); o.err != nil || o.stderr != "" {
 			t.Errorf("%s: with the till under missing: %v %s", c.mapping, o.err, o.stderr)
+		}
+	}
+}
+
+// Columns that hold a bank, a country or a constant are not drafted as accounts.
+func TestDraftedAccounts(t *testing.T) {
+	const rows = ",amount / HOME,1,YZ,7,5 / HOME,2,ST,7,6 / HOME,3,ST,8,7"
+	for names, want := range map[string][4]string{
+		"bank_from,account_id,bank_to,account_to":     {"account_id", "bank_from", "account_to", "bank_to"},
+		"bank_sender,sender,bank_receiver,receiver":   {"sender", "bank_sender", "receiver", "bank_receiver"},
+		"sender_iso,sender,receiver_iso2,receiver":    {"sender", "", "receiver", ""},
+		"source,account_id,note,account_to":           {"account_id", "", "account_to", ""},
+		"payer,payee_account,note,payee_iban":         {"payer", "", "payee_account", ""},
+		"payer,id,note,payee_account":                 {"payer", "", "payee_account", ""},
+		"payer_account,fee_account,note,dest_account": {"payer_account", "", "dest_account", ""},
+	} {
+		m, err := config.ParseMap("draft", []byte(suggestFor(t, lines(names+rows)).stdout))
+		if err != nil {
+			t.Fatalf("%s: %v", names, err)
+		}
+		c := m.Transactions
+		if got := [4]string{c.Source, c.SourceBank, c.Destination, c.DestinationBank}; got != want {
+			t.Errorf("%s: got %q, want %q", names, got, want)
+		}
+	}
+}
+
+func TestDraftWithOneBankColumn(t *testing.T) {
+	for _, name := range []string{"bank_to", "payer_bank"} {
+		draft := suggestFor(t, lines("payer,payee,amount,"+name+" / 1,7,5,YZ / 2,7,6,ST")).stdout
+		if !strings.Contains(draft, `UNSURE: "`+name+`"`) {
+			t.Errorf("no warning that %s is unused:\n%s", name, draft)
 		}
 	}
 }

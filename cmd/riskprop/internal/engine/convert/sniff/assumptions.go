@@ -68,6 +68,11 @@ func (d *draft) warnOfMissingBank(own string) {
 		}
 		d.addf("# UNSURE: no bank is mapped, so accounts without an IBAN, such as %s, count as %s.",
 			ledger.Quote(ids[0]), whose)
+		if d.loneBank != nil {
+			d.addf("# UNSURE: %s is not used, so equal account numbers at different banks count as one. "+
+				"Add a column with the other side's bank, and map source_bank and destination_bank.",
+				ledger.Quote(d.loneBank.name))
+		}
 		return
 	}
 }

@@ -20,7 +20,8 @@ type draft struct {
 
 	common     *draft // collects top-level keys if this draft is an entry of "sources"; otherwise nil
 	currencies *profile
-	oneSided   bool // rows have no counterparty
+	loneBank   *profile // bank column that is unmapped because the other side has none
+	oneSided   bool     // rows have no counterparty
 }
 
 func (d *draft) addf(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }

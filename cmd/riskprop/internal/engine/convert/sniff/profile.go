@@ -242,9 +242,11 @@ const (
 	otherWords   = `counter|contra|other|partner|gegen|beteiligt(er)?|tegen|contrepartie`
 	accountWords = `iban|account|acct|konto|rekening|compte`
 	bankWords    = `bic|swift|blz|bank(id|code|leitzahl)?$|^bank(orig|dest|source|de[rs]|van|von)|` +
+		`^bank(from|to|src|dst|payer|payee|sender|receiver|recipient|debtor|creditor|beneficiary)(id|code)?$|` +
 		`banque|agent|agt|sortcode|routing|bsb|ifsc`
 	notAnID = `balance|saldo|solde|amount|betrag|currency|country|location|adres|address|daysin|type|svcr|servicer|` +
-		`bezeichnung|name$|^name[^od]|^naam|^nom|(txn?|trx|trans(action)?|payment|operation)(id|no|nr|num|code)`
+		`bezeichnung|name$|^name[^od]|^naam|^nom|(txn?|trx|trans(action)?|payment|operation)(id|no|nr|num|code)|` +
+		`ctry|iso([23]|code)?$`
 	amountWords = `amount|amt|betrag|umsatz|bedrag|montant|^value$|^sum(me)?`
 	debitWords  = `deb[ie]t|soll|belastung|^af$|(paid|money|cash)out|withdraw(al)?|ausgang|auszahlung|opname|retrait`
 	bookedWords = `book(ing|g)?|buchung|boek(ing)?|compta(ble)?|post(ing|ed(at|on)?)?|^dat(e|um)$`

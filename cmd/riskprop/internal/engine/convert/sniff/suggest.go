@@ -190,16 +190,40 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 		return []*profile{d.required("account", own), d.party("counterparty", other),
 			d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
 	}
-	side := func(key string, r role) *profile { return d.party(key, cmp.Or(d.find(r), d.anotherAccount())) }
+	side := func(key string, r role) *profile {
+		c := d.find(r)
+		if c.profile == nil || d.isConstantLabel(c.profile) {
+			c = cmp.Or(d.anotherAccount(), c)
+		}
+		return d.party(key, c)
+	}
 	columns = []*profile{side("source", payerRole), side("destination", payeeRole)}
 	from := d.find(bankRole(payerWords)).take()
-	if to := d.find(bankRole(payeeWords)); from.profile != nil && to.profile != nil {
+	to := d.find(bankRole(payeeWords + "|to(id|code)?$")) // the suffix is for bank_to
+	if from.profile != nil && to.profile != nil {
 		columns = append(columns, d.column("source_bank", from), d.column("destination_bank", to))
-	} else if from.profile != nil {
-		from.taken = false
+	} else if lone := cmp.Or(from, to).profile; lone != nil {
+		lone.taken = false
+		d.loneBank = lone
 	}
 	d.own = d.holder(columns[0], columns[1], directed)
 	return columns, d.own != nil
+}
+
+// isConstantLabel reports whether c seems to name the origin of the whole table rather than an
+// account: it has a single value, and two other columns hold accounts without naming a side.
+func (d *draft) isConstantLabel(c *profile) bool {
+	if len(c.values) != 1 || c.filled <= 2 || hasAccountWord(c.folded) || c.mostly(cell.IsIBAN) {
+		return false
+	}
+	accounts := 0
+	for _, other := range d.columns {
+		name := other.folded
+		if namesAccount(name) && !namesNoAccount(name) && !namesPayer(name) && !namesPayee(name) {
+			accounts++
+		}
+	}
+	return accounts == 2
 }
 
 // party maps a payer, payee or counterparty column, warning if its values look implausible.
