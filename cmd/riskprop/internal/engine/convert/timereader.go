@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -34,6 +35,9 @@ func (r *timeReader) day() cell.Day {
 	}
 	d, column, err := r.read()
 	switch {
+	case err != nil && text == "":
+		r.row.fail(columns.Time, fmt.Sprintf(`a date is missing (fill it in, or omit such rows with skip: {%q: [""]})`,
+			r.row.Names[columns.Time]))
 	case err != nil:
 		r.row.fail(column, err.Error())
 	case c.Unread:

@@ -1,6 +1,7 @@
 package convert_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -83,4 +84,16 @@ func TestDateRangeExcludesMostRows(t *testing.T) {
 			t.Errorf("month %s: %v\n%s", month, o.err, o.stderr)
 		}
 	}
+}
+
+// The error for an empty date suggests a filter that works, and does not blame the layout.
+func TestEmptyDate(t *testing.T) {
+	const remedy = `skip: {"date": [""]}`
+	table := header + lines("1,a,2,b,3,2026-10-01 / 1,a,2,b,4, / 1,a,2,b,5,NULL")
+	o := prepare(t, plainMap, table)
+	if output := fmt.Sprint(o.stderr, o.err); !strings.Contains(output, remedy) || strings.Contains(output, "layout") {
+		t.Errorf("got %s, want only the remedy %s", output, remedy)
+	}
+	prepare(t, plainMap+remedy, table).wantSuccess(t)
+	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,3,0,\n")
 }
