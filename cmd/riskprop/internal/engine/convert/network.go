@@ -170,7 +170,7 @@ func (n *network) chooseBanks(count int, p *ledger.Problems) []uint32 {
 		for i, a := range n.accounts.all {
 			if _, listed := n.accounts.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
 				p.Addf("account %s of bank %s receives money on line %d but is not in any accounts table: "+
-					"add it with its score, or pass the file that lists it",
+					"list every account with its score, or see docs/data.md#initial-scores for a watch list",
 					ledger.Quote(a.id), ledger.Quote(n.banks.names[a.bank]), a.line)
 			}
 		}
