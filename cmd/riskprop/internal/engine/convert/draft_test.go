@@ -78,6 +78,16 @@ func TestPeriodAll(t *testing.T) {
 	wantFile(t, "a/transactions.csv", transactions+"1,a,3,b,2,0,\n1,a,3,b,4,1,\n")
 }
 
+// The warning of a gap cites a row on the side with fewer payments.
+func TestGapCitesOutlier(t *testing.T) {
+	for _, date := range []string{"2006-11-02", "2046-11-02"} {
+		o := prepare(t, plainMap, header+lines("1,a,2,b,1,2026-11-02 / 1,a,2,b,1,"+date+" / 1,a,2,b,2,2026-11-02"))
+		if !strings.Contains(o.stderr, "t1.csv:3") {
+			t.Errorf("the row dated %s is not cited: %s %v", date, o.stderr, o.err)
+		}
+	}
+}
+
 func TestWrongDatesInOnePeriod(t *testing.T) {
 	with := func(date string) outcome {
 		return prepare(t, strings.Replace(plainMap, "7d", "all", 1),

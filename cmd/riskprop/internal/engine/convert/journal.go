@@ -18,6 +18,7 @@ type journal struct {
 
 	exported   cell.Span // date range of the rows that pass the filters
 	counted    cell.Span // date range of the rows included in scoring
+	earliest   string    // file and line of a row dated counted.First
 	latest     string    // file and line of a row dated counted.Last
 	onlyMargin bool      // all payments are dated just outside the configured date range
 
@@ -58,6 +59,9 @@ func (j *journal) countRow(row *cursor, p payment, paidOut bool) (included bool)
 	case p.source == p.destination:
 		j.leftOut.ToItself++
 	default:
+		if !j.counted.Set || p.day < j.counted.First {
+			j.earliest = row.place()
+		}
 		if !j.counted.Set || p.day > j.counted.Last {
 			j.latest = row.place()
 		}
@@ -188,6 +192,21 @@ func (j *journal) longestGap() (gap cell.Span) {
 		start = day + 1
 	}
 	return gap
+}
+
+// fewerBefore reports whether the scored payments have fewer rows before day than from day on.
+func (j *journal) fewerBefore(day cell.Day) bool {
+	var before, after int
+	for _, p := range j.payments {
+		switch {
+		case !j.window.covers(p.day):
+		case p.day < day:
+			before += int(p.rows)
+		default:
+			after += int(p.rows)
+		}
+	}
+	return before < after
 }
 
 // withinMargin reports whether all payments lie within c.Margin days of the configured date range.

@@ -224,6 +224,7 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 func (n *network) sumByPeriod(daily bool) *periodSums {
 	s := &periodSums{calendar: n.calendar(), daily: daily, payments: n.journal.payments}
 	s.gap = n.journal.longestGap()
+	s.earlyGap = s.gap.Set && n.journal.fewerBefore(s.gap.First)
 	n.journal.payments = nil
 	s.separateAdjacent(n.accounts.bankAt, n.banks.standIn)
 	s.assign(n.journal.withdrawals, n.accounts.bankAt)

@@ -14,6 +14,7 @@ type periodSums struct {
 	calendar calendar
 	daily    bool      // aggregate by day; if false, payment.day holds a period number
 	gap      cell.Span // longest gap between payments, if over a year
+	earlyGap bool      // fewer rows precede the gap than follow it
 
 	payments []payment
 	margin   []payment // interbank payments dated just outside a period; payment.day holds that period's number

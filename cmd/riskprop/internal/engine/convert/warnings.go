@@ -160,8 +160,13 @@ func (out *notes) warnOfPeriods(n *network, sums *periodSums) {
 			from, to = c.lastDay(c.period(from-1))+1, c.lastDay(c.period(to+1)-1)
 		}
 		if to-from >= daysPerYear {
-			out.warn("no payments from %s to %s, and the latest is in %s: "+
-				"correct any wrong dates, or set time.start and time.end", c.format(from), c.format(to), j.latest)
+			// The wrong dates are probably on the side with fewer rows.
+			end, place := "latest", j.latest
+			if sums.earlyGap {
+				end, place = "earliest", j.earliest
+			}
+			out.warn("no payments from %s to %s, and the %s is in %s: "+
+				"correct any wrong dates, or set time.start and time.end", c.format(from), c.format(to), end, place)
 		}
 	}
 }
