@@ -188,8 +188,13 @@ func (m *yamlMap) mapFormat(described *Map) {
 func (m *yamlMap) mapRows(described *Map) {
 	c := m.mapTransactions()
 	described.Transactions = c
-	if (c.SourceBank == "") != (c.DestinationBank == "") {
-		m.refuse("transactions", "set both source_bank and destination_bank, or neither")
+	const oneBank = "set both source_bank and destination_bank, or neither; if all %s are at one bank, " +
+		"map them as account and the others as counterparty and counterparty_bank, %s"
+	switch {
+	case c.SourceBank == "" && c.DestinationBank != "":
+		m.refuse("transactions", fmt.Sprintf(oneBank, "payers", "set negative: credit, and pass --bank"))
+	case c.SourceBank != "" && c.DestinationBank == "":
+		m.refuse("transactions", fmt.Sprintf(oneBank, "payees", "and pass --bank"))
 	}
 	m.mapBookings(described)
 	if text, _ := scalarText(m.fields["cash"]); text == "all" {

@@ -154,3 +154,16 @@ func TestMapWhitespace(t *testing.T) {
 		wantError(t, err, "m.yaml:15:1: ")
 	}
 }
+
+// If only one side has a bank column, the error explains how to map the table as a statement.
+// Positive amounts are credits by default, so the payers' statement needs "negative: credit".
+func TestOneBankColumn(t *testing.T) {
+	for key, wantSign := range map[string]bool{"source_bank": false, "destination_bank": true} {
+		text := "version: 1\ntransactions: {source: a, destination: b, amount: c, " + key + ": d}"
+		_, err := ParseMap("m", []byte(text))
+		if err == nil || !strings.Contains(err.Error(), "counterparty_bank") ||
+			strings.Contains(err.Error(), "negative: credit") != wantSign {
+			t.Errorf("%s: got %v, want counterparty_bank, and negative: credit only for payers", key, err)
+		}
+	}
+}
