@@ -17,9 +17,9 @@ func (r *Result) rowCounts() []row {
 	left := r.Run.LeftOut
 	list := []row{
 		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
-		{"excluded: payments of a kind that the rules ignore", fmt.Sprint(left.Kinds)},
-		{"excluded: payments to non-participating banks", fmt.Sprint(left.ToOutside)},
-		{"payments from non-participating banks, which " + r.Run.Rules.outsideTreatment(),
+		{"excluded: rows of a kind that the rules ignore", fmt.Sprint(left.Kinds)},
+		{"excluded: rows with payments to non-participating banks", fmt.Sprint(left.ToOutside)},
+		{"rows with payments from non-participating banks, which " + r.Run.Rules.outsideTreatment(),
 			fmt.Sprint(r.ledger.Counts.FromOutside)},
 		{"paying accounts without a score, whose payments are excluded",
 			fmt.Sprint(left.Unscored)},
