@@ -165,7 +165,7 @@ func (out *notes) warnOfPeriods(n *network, sums *periodSums) {
 			if sums.earlyGap {
 				end, place = "earliest", j.earliest
 			}
-			out.warn("no payments from %s to %s, and the %s is in %s: "+
+			out.warn("the prepared data have no payments from %s to %s, and the %s is in %s: "+
 				"correct any wrong dates, or set time.start and time.end", c.format(from), c.format(to), end, place)
 		}
 	}
