@@ -162,6 +162,6 @@ func readSecretFile(setting, path string) ([]byte, error) {
 // errNoSecretFile returns the error for a missing secret file. It omits the path, in case the user
 // entered the secret itself.
 func errNoSecretFile(setting string) error {
-	return fmt.Errorf("%s: file not found: set it to the path of the file that contains the secret (paths in a "+
-		"configuration are relative to its folder)", setting)
+	return fmt.Errorf("%s: file not found: set it to the path of the file that contains the secret (a relative path "+
+		"starts at the configuration's folder, or for a variable at the current folder)", setting)
 }
