@@ -51,8 +51,8 @@ func versionProblem(version string, member, cluster bool) *Problem {
 		reset.Warning = true
 	}
 	if reset != nil && versionProblem(version, false, cluster) == nil {
-		reset.Remedy += "; if all parties use one NATS account, set shared_account: true instead " +
-			"(in Go, Config.SharedAccount)"
+		reset.Remedy = "if all parties use one NATS account, set shared_account: true (in Go, Config.SharedAccount); " +
+			"otherwise " + reset.Remedy
 	}
 	return reset
 }
