@@ -41,8 +41,9 @@ func requireVersion(version string, minor, patch int, purpose string) *Problem {
 // Before 2.14.4, the server that leads a consumer drops the reply to a reset from another account.
 // In a cluster this is only a warning, because Tail can connect to another server.
 func versionProblem(version string, member, cluster bool) *Problem {
+	shared := requireVersion(version, 10, 0, "a log needs")
 	if !member {
-		return requireVersion(version, 10, 0, "a log needs")
+		return shared
 	}
 	p := requireVersion(version, 14, 0, "a log needs")
 	reset := requireVersion(version, 14, 4, "reading from a member's account needs")
@@ -50,7 +51,7 @@ func versionProblem(version string, member, cluster bool) *Problem {
 		reset.Cause += " (it stalls while a party is connected to the leader of its consumer)"
 		reset.Warning = true
 	}
-	if reset != nil && versionProblem(version, false, cluster) == nil {
+	if reset != nil && shared == nil {
 		reset.Remedy = "if all parties use one NATS account, set shared_account: true (in Go, Config.SharedAccount); " +
 			"otherwise " + reset.Remedy
 	}
