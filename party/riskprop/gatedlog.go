@@ -39,10 +39,16 @@ func (l *gatedLog) Tail(ctx context.Context, after uint64, filter string,
 // Window implements bus.Remote.
 func (l *gatedLog) Window() (reads, writes int) { return bus.Window(l.Log) }
 
-// Append writes a record, unless the session has been rolled back or the gate refuses. The checks
-// can safely read the state machine, which the node does not modify during a write.
+// Append writes a record, unless the session has been rolled back or the gate refuses. If another
+// copy of the party has completed the round, it drops the record, and the node reads that copy's
+// records from the log. The checks can safely read the state machine, which the node does not
+// modify during a write.
 func (l *gatedLog) Append(ctx context.Context, subject string, data []byte) error {
-	if err := l.admit(ctx, subject, data); err != nil {
+	err := l.admit(ctx, subject, data)
+	if errors.Is(err, sent.ErrBehind) {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	return l.Log.Append(ctx, subject, data)
@@ -57,7 +63,7 @@ func (l *gatedLog) admit(ctx context.Context, subject string, data []byte) error
 		return err
 	}
 	err := l.gate.admit(ctx, subject, data, l.watermark)
-	if !errors.Is(err, ctx.Err()) { // cancellation is not a refusal
+	if !errors.Is(err, ctx.Err()) && !errors.Is(err, sent.ErrBehind) { // neither is a refusal
 		l.refused = err
 	}
 	return err

@@ -17,6 +17,13 @@
 // the embedded NATS server imports net/http/pprof and expvar. These publish the command line and
 // profiles of the process, so a program that serves HTTP should use a mux of its own.
 //
+// # Security
+//
+// The protocol is secure against a semi-honest minority. A bank that modifies its program or edits
+// its books may learn any score that is sent to it, and one that lies during key generation can
+// learn the whole key. Two running copies of a party are safe only if they share one state folder
+// that is never lost or rolled back. See party/SECURITY.md.
+//
 // # Errors
 //
 // If ctx is cancelled, the error wraps its cause; a party in the middle of a session returns

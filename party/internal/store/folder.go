@@ -12,8 +12,12 @@ import (
 	"riskprop/bus/disk"
 )
 
-// ErrLocked is returned when another process holds the lock.
-var ErrLocked = errors.New("locked by another riskprop process: try again in a moment")
+var (
+	// ErrLocked is returned when another process holds the lock.
+	ErrLocked = errors.New("locked by another riskprop process: try again in a moment")
+	// ErrNoLocks is wrapped in the error returned when the file system cannot lock a file.
+	ErrNoLocks = errors.New("cannot lock files")
+)
 
 func (b Bank) lockFile(key string) string { return filepath.Join(b.State, "."+b.Name+"-"+key+".lock") }
 
@@ -28,11 +32,15 @@ func (b Bank) lock(key string) (unlock func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: set state in the configuration to a writable folder", err)
 	}
-	if alone, err := disk.Lock(file); !alone {
-		_ = file.Close() // nothing was written, so no data can be lost
-		return nil, cmp.Or(err, ErrLocked)
+	alone, err := disk.Lock(file)
+	if alone {
+		return func() { _ = disk.UnlockAndClose(file) }, nil
 	}
-	return func() { _ = disk.UnlockAndClose(file) }, nil
+	_ = file.Close() // nothing was written, so no data can be lost
+	if err != nil {
+		return nil, fmt.Errorf("%w in %s: %w", ErrNoLocks, b.State, err)
+	}
+	return nil, ErrLocked
 }
 
 // Suffixes of the hidden folders next to a month's data. replacedFolder holds the old data during a

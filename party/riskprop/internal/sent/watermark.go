@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"sync"
 	"time"
 
 	"riskprop/bus"
@@ -30,6 +31,10 @@ import (
 // file holds the log's name and, for a key generation, the last round in which the party wrote and
 // the transcript before that round. It reaches the disk before the party publishes anything in that
 // round. Without the file, the party trusts the log.
+//
+// Twins, which are copies of a party that run at the same time, must share the file. They compare
+// and update it under a lock, and its round never decreases, so together they write under at most
+// one transcript in each round.
 type Watermark struct {
 	log     bus.Log // not embedded: its Append would bypass the watermark
 	member  *client.Client
@@ -37,7 +42,9 @@ type Watermark struct {
 	timeout time.Duration
 	file    store.Watermark
 	initial position // position stored when the watermark was opened
-	last    position // latest position reached, initially the stored one
+	last    position // latest position at which this copy may write, initially the stored one
+
+	warnOnce sync.Once // guards the warning about a file system without locks
 }
 
 // position is a round number and the transcript hash before that round. Both are zero for
@@ -141,8 +148,14 @@ func (e rollbackError) Error() string { return string(e) }
 // Is reports whether target is party.ErrSplit.
 func (rollbackError) Is(target error) bool { return target == party.ErrSplit }
 
-// Advance saves m's round number and transcript to the watermark file if m has reached a new round
-// that needs rollback protection. It returns an error if it detects that the log was rolled back.
+// ErrBehind is returned by [Watermark.Advance] if a twin has already written in a later round. The
+// caller must drop its record and keep reading. On the twin's history, the record is already on the
+// log. On any other history, publishing it could reveal the key.
+var ErrBehind = errors.New("another copy of this party has reached a later round")
+
+// Advance returns nil if m may write at its current position, which it first saves to the watermark
+// file if the round needs rollback protection. It returns [ErrBehind] if a twin is ahead, and an
+// error matching [party.ErrSplit] if the log leads to another history than the file.
 func (w *Watermark) Advance(m *party.Machine) error {
 	var now position
 	switch {
@@ -154,29 +167,71 @@ func (w *Watermark) Advance(m *party.Machine) error {
 	case w.last.round >= 0:
 		return nil
 	}
-	if now.round < w.initial.round || (now.round == w.initial.round && now.transcript != w.initial.transcript) {
-		return rollbackError(fmt.Sprintf(
-			"%s already wrote in round %d, but the log now leads to a different round %d: "+
-				"the log was lost or rolled back, and continuing could reveal the key; "+
-				"use a new session id (this session is recorded in %s)",
-			m.Self(), w.initial.round, now.round, w.file.Path))
-	}
-	if now.round <= w.last.round {
+	switch {
+	case now == w.last:
 		return nil
+	case now.round <= w.initial.round:
+		return w.errOtherHistory(m, w.initial, now)
 	}
-	stored, err := w.read() // another process for this party may be ahead
+
+	unlock, err := w.lock()
 	if err != nil {
 		return err
 	}
-	if stored.round < now.round {
-		file := store.Watermark{Path: w.file.Path, Log: w.member.Config.Log,
-			Round: now.round, Transcript: now.transcript}
-		if err := file.Write(); err != nil {
-			return err
-		}
+	defer unlock()
+	stored, err := w.read()
+	switch {
+	case err != nil:
+		return err
+	case now == (position{}) && stored.round >= 0: // an unprotected round only needs the file to exist
+		w.last = stored
+		return nil
+	case now.round < stored.round:
+		return ErrBehind
+	case now.round == stored.round && now != stored:
+		return w.errOtherHistory(m, stored, now)
+	}
+	// Write even if a twin has stored the same position, since it may have died before syncing.
+	file := store.Watermark{Path: w.file.Path, Log: w.member.Config.Log, Round: now.round, Transcript: now.transcript}
+	if err := file.Write(); err != nil {
+		return err
 	}
 	w.last = now
 	return nil
+}
+
+// errOtherHistory returns the error for a log that leads to now, although the file holds stored.
+func (w *Watermark) errOtherHistory(m *party.Machine, stored, now position) error {
+	return rollbackError(fmt.Sprintf(
+		"%s already wrote in round %d, but the log now leads to a different round %d: "+
+			"the log was lost, rolled back or forked, and continuing could reveal the key; "+
+			"use a new session id (this session is recorded in %s)",
+		m.Self(), stored.round, now.round, w.file.Path))
+}
+
+// A twin holds the lock for one small write, so lock gives up only if that twin has hung.
+const (
+	lockTimeout = time.Minute
+	lockPause   = 2 * time.Millisecond
+)
+
+// lock keeps twins from reading and changing the file until unlock is called. A party that runs
+// alone needs no lock, so a file system without locks causes only a warning.
+func (w *Watermark) lock() (unlock func(), err error) {
+	for begun := time.Now(); ; time.Sleep(lockPause) {
+		unlock, err := w.file.Lock()
+		switch {
+		case errors.Is(err, store.ErrNoLocks):
+			w.warnOnce.Do(func() {
+				w.member.Notify(client.Warning, "%v: never run two copies of this party, or move its state folder", err)
+			})
+			return func() {}, nil
+		case !errors.Is(err, store.ErrLocked):
+			return unlock, err
+		case time.Since(begun) > lockTimeout:
+			return nil, fmt.Errorf("%s is %w", w.file.Path, err)
+		}
+	}
 }
 
 // ErrOtherLog is wrapped in the error returned when a session was started on another log.

@@ -1,0 +1,124 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"math"
+	"sync"
+	"testing"
+
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/node"
+	"riskprop/schema"
+)
+
+// pausedTwin starts a second copy of alice with the same state folder, on the current log, and
+// pauses it before its first write. The returned function resumes the twin and waits for it to end.
+// If onSent is not nil, the twin calls it whenever it has finished sending in a round.
+func (b *banks) pausedTwin(t *testing.T, ctx context.Context, file string, onSent func()) (finish func() attempt) {
+	t.Helper()
+	paused, resumed, ended := make(chan struct{}), make(chan struct{}), make(chan attempt, 1)
+	pause := sync.OnceFunc(func() {
+		close(paused)
+		<-resumed
+	})
+	observe := func(e node.Event) {
+		if e.Kind == node.CaughtUp {
+			pause()
+		}
+		if e.Kind == node.Sent && onSent != nil {
+			onSent()
+		}
+	}
+	go func() { ended <- b.runParty(ctx, "alice", file, func(r *run) { r.trace.Observe = observe }) }()
+	select {
+	case <-paused:
+	case a := <-ended:
+		t.Fatalf("the twin ended before its first write: %v", a.err)
+	}
+	return func() attempt {
+		close(resumed)
+		return <-ended
+	}
+}
+
+// stopBefore runs the session in file, and stops each party at its first write in round.
+func (b *banks) stopBefore(t *testing.T, file string, round int) {
+	t.Helper()
+	stop := errors.New("stop")
+	b.hook = func(step mem.Step) error {
+		if slot, _ := schema.ParseSubject(step.Subject); step.Op == mem.Append && slot.Round == round {
+			return stop
+		}
+		return nil
+	}
+	for name, a := range b.runParties(t, t.Context(), b.forAll(file), nil) {
+		if !errors.Is(a.err, stop) {
+			t.Fatalf("%s: %v", name, a.err)
+		}
+	}
+	b.hook = nil
+}
+
+// The servers show two running copies of alice different histories. Once one copy has reached round
+// 1 or a later round, the other must write nothing in round 1.
+func TestTwinOnAnotherHistoryWritesNothing(t *testing.T) {
+	for _, file := range []string{"keys.yaml", "run.yaml"} {
+		for _, reached := range []int{1, 3} {
+			b := newBanks(t)
+			b.write(t, "run.yaml", testAlerts)
+			b.stopBefore(t, file, 1)
+			b.remove(t, "*.watermark") // as if no party had begun round 1 yet
+			fork := b.store
+			before := len(fork.Records())
+			ctx, cancel := context.WithCancel(t.Context())
+			finish := b.pausedTwin(t, ctx, file, cancel)
+
+			b.store = mem.NewStore()
+			// Round 0 of a propagation has no fresh randomness, so the histories need other data.
+			b.writeData(t, "charlie", "acc-c2,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+			b.stopBefore(t, file, reached)
+			err := finish().err
+			cancel()
+			if written := len(fork.Records()) - before; written != 0 {
+				t.Errorf("%s, first copy in round %d: the twin wrote %d records", file, reached, written)
+			}
+			if reached == 1 && !errors.Is(err, party.ErrSplit) {
+				t.Errorf("%s: the twin ended with %v, want %v", file, err, party.ErrSplit)
+			}
+		}
+	}
+}
+
+// A twin that has fallen behind on the same log catches up, and finishes the session after the
+// first copy has stopped. The rounds include fresh randomness, withheld parts and the first scores.
+func TestLaggingTwinFinishes(t *testing.T) {
+	for _, c := range []struct{ twin, first string }{
+		{"seal-secrets", "candidates"},
+		{"scores.0.0", "final"},
+		{"mask", "open"},
+	} {
+		b := newBanks(t)
+		b.write(t, "run.yaml", testAlerts)
+		b.stopIn(t, "run.yaml", c.twin)
+		finish := b.pausedTwin(t, t.Context(), "run.yaml", nil)
+		b.stopIn(t, "run.yaml", c.first)
+
+		var twin attempt
+		var running sync.WaitGroup
+		running.Go(func() { twin = finish() })
+		ended := b.runParties(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil)
+		running.Wait()
+		if err := errors.Join(twin.err, ended["bob"].err, ended["charlie"].err); err != nil {
+			t.Fatalf("%+v: %v", c, err)
+		}
+		if got, want := twin.run.outcome.Transcript, ended["bob"].run.outcome.Transcript; got != want {
+			t.Errorf("%+v: the twin's transcript is %s, want %s", c, got, want)
+		}
+		want := (0.062590817263 + 0.875204619537) / 2
+		if got := ended["bob"].run.outcome.Result.Accounts[0].Final; !(math.Abs(got-want) <= 1e-3) {
+			t.Errorf("%+v: bob's score is %v, want %v", c, got, want)
+		}
+	}
+}
