@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"riskprop/crypto/seal"
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -111,8 +112,19 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 		result.Scores = &Scores{File: b.scoresFile,
 			Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, result.Party, failure)}
 	}
+	hybrid := schema.VersionFeatures(s.manifest.Version).Hybrid
+	if peer := party.Culprit(failure); result.Difference == "" && hybrid && errors.Is(failure, seal.ErrOpen) {
+		return fmt.Errorf("cannot verify the side of %s: a sealed part from %s does not open in round %d (%s), "+
+			"and %w: hold it against neither, and audit without --as or --grant to verify the log",
+			b.name, peer, machine.Number(), machine.Name(), errUnattributable)
+	}
 	return nil
 }
+
+// errUnattributable ends a replay at a part that does not open under a hybrid seal. ML-KEM
+// encapsulation is randomized, so the replay takes the member's secrets from its own message,
+// unchecked. A false secret there has the same effect as a false ciphertext from the peer.
+var errUnattributable = errors.New("either bank can have caused that with a false secret in the round seal-secrets")
 
 // examineAccusation extends s.Outcome if the replayed member aborted the session and the replay
 // blames another member. The failure parameter is the error that ended the replay.
