@@ -309,3 +309,41 @@ func TestWithheldPartLagsAfterTheDeadline(t *testing.T) {
 		t.Errorf("missed %t: %v", missed, err)
 	}
 }
+
+// A read-only run that finds a withheld part missing looks for aborts once more before it reports
+// an incomplete log. It must return an abort that arrived in the meantime, or the error that
+// prevented it from looking.
+func TestReadOnlyRunEndsAtWithheldPart(t *testing.T) {
+	w := newWorld(t)
+	configs := []node.Config{w.config(t, 0, holdBack("alice")), w.config(t, 1, holdBack("bob")),
+		w.config(t, 2, holdBack("charlie"))}
+	runAll(t.Context(), configs)
+	abort, _ := configs[2].Machine.Abort("", "a reason")
+
+	// audit replays the log. Once the auditor has asked for charlie's withheld part, each read of
+	// the abort's slot is preceded by a call to lookAgain.
+	audit := func(lookAgain func() error) error {
+		asked := false
+		auditor := w.config(t, -1, func(s mem.Step) error {
+			asked = asked || s.Subject == "risk.s.keygen.3.all.charlie.0"
+			if asked && s.Op == mem.Get && s.Phase == mem.Before && s.Subject == abort.Slot.Subject() {
+				return lookAgain()
+			}
+			return nil
+		})
+		auditor.ReadOnly = true
+		_, err := node.Run(t.Context(), auditor)
+		return err
+	}
+	if err := audit(func() error { return nil }); !errors.Is(err, node.ErrIncomplete) {
+		t.Errorf("without an abort: %v, want ErrIncomplete", err)
+	}
+	outage := errors.New("no server answers")
+	if err := audit(func() error { return outage }); !errors.Is(err, outage) {
+		t.Errorf("during an outage: %v, want %v", err, outage)
+	}
+	err := audit(func() error { return configs[2].Log.Append(t.Context(), abort.Slot.Subject(), abort.Data) })
+	if aborted, ok := errors.AsType[*party.Aborted](err); !ok || aborted.By != "charlie" {
+		t.Errorf("with a late abort: %v, want charlie's abort", err)
+	}
+}
