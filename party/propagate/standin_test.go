@@ -141,3 +141,35 @@ func TestEveryShareIsChecked(t *testing.T) {
 		}
 	}
 }
+
+// TestReplayWithoutShare replays banks without their key shares, as an audit with a grant does. Bob
+// logged his own partial decryptions, so his scores can be recovered. Charlie was excluded before
+// he logged his, so his replay must fail with ErrNoShare.
+func TestReplayWithoutShare(t *testing.T) {
+	const bob, charlie = 1, 2
+	names := []string{"alice", "bob", "charlie"}
+	c := newConsortium(t, names, 512)
+	configs := c.configs(circle(t, names), 1, 0.5)
+	log := c.log(t)
+	present := c.untilOpen(t, log, configs)[:charlie]
+	advanceTo(t, "done", present...)
+
+	replay := func(member int) (party.Round, error) {
+		config := configs[member]
+		config.Share = nil
+		m := c.machine(t, member, config)
+		err := partytest.Run(log, m)
+		return m.Round(), err
+	}
+	round, err := replay(bob)
+	if err != nil {
+		t.Fatalf("replay of bob: %v", err)
+	}
+	got, want := round.(*propagate.Done).Scores, present[bob].Machine.Round().(*propagate.Done).Scores
+	if len(got) == 0 || !slices.Equal(got, want) {
+		t.Errorf("replay of bob: scores %v, want %v", got, want)
+	}
+	if _, err := replay(charlie); !errors.Is(err, propagate.ErrNoShare) {
+		t.Errorf("replay of charlie: %v, want ErrNoShare", err)
+	}
+}
