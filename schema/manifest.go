@@ -16,7 +16,7 @@ type KeygenManifest struct {
 	Session   string
 	Roster    [32]byte // digest of the roster
 	KeyBits   uint32   // length of the modulus N in bits
-	Threshold uint32   // threshold t: any t+1 members can decrypt, but t cannot
+	Threshold uint32   // threshold t: t+1 members can decrypt, t semi-honest ones cannot
 	Kappa     uint32   // statistical security in bits
 	Batch     uint32   // number of candidate moduli generated and tested together
 	TrialTo   uint32   // upper bound B2 on the primes used for trial division of candidate moduli
@@ -71,14 +71,14 @@ type PropagateManifest struct {
 	// Fields added in version 3. Such a session generates its own key, so Key and KeySession are
 	// zero. AlertShare is in millionths; see [ShareUnit].
 	KeyBits    uint32 `msgpack:"-"` // length of the modulus N in bits
-	Threshold  uint32 `msgpack:"-"` // threshold t: any t+1 members can decrypt, but t cannot
+	Threshold  uint32 `msgpack:"-"` // threshold t: t+1 members can decrypt, t semi-honest ones cannot
 	AlertShare uint32 `msgpack:"-"` // fraction of each bank's accounts that can become alerts; 0 means no limit
 }
 
 // Announcement is a member's broadcast in round 0 of a propagation.
 type Announcement struct {
 	Manifest   PropagateManifest
-	Accounts   uint32   // member's account count, which caps the number of scores decrypted for it
+	Accounts   uint32   // member's account count, which caps the number of scores released to it
 	Commitment [32]byte // hiding commitment to the member's data
 }
 

@@ -118,5 +118,6 @@ func Passes(n *big.Int, v []*big.Int) bool {
 // Tests returns how many independent bases are needed so that a modulus that is not a biprime
 // passes them all with a probability of at most 2^-kappa. If gcd(N, p+q-1) = 1 and N is not the
 // product of two different primes, N passes for at most one base in four (IACR eprint 2024/2072).
-// That gcd is checked when the decryption key is derived.
+// That gcd is checked when the decryption key is derived. The bound assumes that every party
+// publishes its true powers.
 func Tests(kappa int) int { return (max(kappa, 0) + 1) / 2 }

@@ -19,6 +19,10 @@
 // the same survivors. Pieces, exponents and the random values behind them, including the results of
 // [Form.Units], are secret. Everything else is public, including each party's index.
 //
+// The method is secure only if every party follows it. Nothing ties a party's later messages to the
+// pieces that it shared, so one malicious party can make the others accept a modulus that it can
+// factor, and that need not be a product of two large primes.
+//
 // This package is exported for riskprop's own protocol. Programs should use
 // [riskprop/party/riskprop].
 package biprime
@@ -77,7 +81,8 @@ type Form struct {
 	// modulo M·M0, and could factor N if that residue had Bits/4 bits (Coppersmith, "Small
 	// solutions to polynomial equations, and low exponent RSA vulnerabilities", Journal of
 	// Cryptology 10, 1997). For keys below 1024 bits the limit is 2^(Bits/2-96), which does not
-	// prevent this attack.
+	// prevent this attack. At no size does the limit protect against a party that also cheats in
+	// the later rounds.
 	B1 int
 
 	// Step is M·M0. Adding a multiple of Step to a number preserves its residues modulo M and M0.

@@ -40,6 +40,9 @@ var (
 // ShareBound, ReshareBound and KeyShareBound bound their absolute values using only public
 // parameters.
 //
+// The derivation is secure against t semi-honest parties. Its checks detect some incorrect shares,
+// but do not verify that a party shared its true φ_i.
+//
 // Parties are numbered from 1. The methods may panic if Validate fails or an argument is invalid.
 type Derivation struct {
 	Parties   int // number of parties, n

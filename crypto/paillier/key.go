@@ -28,6 +28,10 @@
 //
 // # Assumptions
 //
+// The key must have been generated honestly. One party that lies during key generation can learn
+// the factors of N, and [NewKey] cannot detect that. Neither secrecy nor the soundness of proofs
+// holds for such a key.
+//
 // [Key.Rerandomize] multiplies by h_s^α, where h_s = h^N is a public base (see [RandomizerBase])
 // and α is random. This is secure if h_s^α is indistinguishable from a random N-th residue r^N with
 // Jacobi symbol (r/N) = 1. That rests on the decisional composite residuosity assumption, which
