@@ -180,8 +180,8 @@ func (s *Session) disclosure() []string {
 	if s.KeyBits == 0 {
 		return []string{s.Session + ": there is no key, so nobody can decrypt anything."}
 	}
-	who := fmt.Sprintf("Any %d of %s together could have decrypted with the key, and no fewer.",
-		s.Threshold+1, human.List(s.members))
+	who := fmt.Sprintf("Any %d of %s together could have decrypted with the key. "+
+		"Fewer could not, provided that the key was generated honestly.", s.Threshold+1, human.List(s.members))
 	if s.Protocol == schema.Keygen {
 		return []string{s.Session + ": " + who}
 	}
@@ -201,7 +201,7 @@ func (s *Session) disclosure() []string {
 	case s.State == session.Ended:
 	case s.opening && s.manifest.AlertShare > 0:
 		text = "The flags rounds had begun, so members may know which accounts are alerts. " +
-			"Only the release round yields scores, within alert_share. Accounts announced: " + counts
+			"Scores are released only in the release round, within alert_share. Accounts announced: " + counts
 	case s.opening:
 		text = "Decryption had begun, so members may have received scores. Accounts announced: " + counts
 	case s.Holds && (s.State == session.Aborted || s.State == session.Failed):
@@ -353,6 +353,14 @@ func (r *Report) limits(bank *Session) []string {
 	list := texts{"Whether a bank's data were true.",
 		"Times, and the order within a round, come from the servers. They are not signed, " +
 			"so anyone who handled an evidence file could have changed them."}
+	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.KeyBits > 0 }) {
+		list = append(list, "Whether the key was generated honestly, unless every bank's side of the key generation "+
+			"is replayed. One bank that lies in it can learn the whole key without leaving a public trace.")
+	}
+	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Protocol == schema.Propagate }) {
+		list = append(list, "What a bank has learned. One that modifies its program or edits its books "+
+			"may learn any score that is sent to it, however few are released.")
+	}
 	for _, s := range r.Sessions {
 		switch {
 		case s.State != session.Ended:

@@ -14,16 +14,17 @@ import (
 type wording struct {
 	hash, consortium, hint string
 	outcome                func(stored string) string
+	scope                  texts // caveat on what verified records prove
 }
 
 var (
 	currentWording = wording{"Transcript hash", "Consortium fingerprint", "Add --all for the full report.",
-		displayOutcome}
+		displayOutcome, texts{"The records alone cannot rule out cheating, in the key generation or later."}}
 
 	// releasedWording is the wording of past releases, which their test fixtures expect. It is used
 	// by Text(false), which no command calls.
 	releasedWording = wording{"History", "Consortium", "With --all, this answers all questions of an auditor.",
-		func(stored string) string { return stored }}
+		func(stored string) string { return stored }, nil}
 )
 
 // Summary is like [Report.Text] without the tables of rounds.
@@ -115,6 +116,9 @@ func (r *Report) notes(words wording) string {
 		case s.Bank != nil:
 			list = append(list, s.scoresAnswer()...)
 		}
+	}
+	if r.Holds {
+		list = append(list, words.scope...)
 	}
 	for _, s := range r.Sessions {
 		if s.History != "" {

@@ -115,7 +115,7 @@ func (s *Session) released() string {
 			bound = "The agreed limit is not guaranteed, since " + a.Bank + " announced more accounts than agreed."
 		}
 	}
-	return "No bank got more than alert_share of the accounts that it announced. " + bound
+	return "The scores released to each bank are within alert_share of the accounts that it announced. " + bound
 }
 
 // unverifiable lists the questions about the terms that no evidence can answer.

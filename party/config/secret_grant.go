@@ -12,7 +12,9 @@ import (
 )
 
 // Grant lets a supervisor replay a member's side of one session by decrypting the messages sealed
-// for that member. It cannot be used to sign, and is useless in any other session.
+// for that member. It cannot be used to sign, and unseals nothing in any other session. If the
+// session generates a key, the grant reveals the member's key share, so its holder counts as that
+// member in a collusion.
 type Grant struct {
 	Name    string // member's name
 	Session party.Session

@@ -158,7 +158,7 @@ func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 		return err
 	}
 	u.Say("Wrote %s. With its passphrase and the evidence file that %s exported, it decrypts the sealed messages "+
-		"that %s sent or received in %s, and the scores of its accounts. It is of no use in other sessions, "+
+		"that %s sent or received in %s, and the scores of its accounts. It unseals nothing in other sessions, "+
 		"and cannot sign.",
 		o.File, grant.Name, grant.Name, grant.Session.ID)
 	return nil

@@ -70,6 +70,7 @@ func (o *overview) End() {
 	}
 	if o.phase != "" {
 		o.ui.Say("\nA message to all is public; one to each or some is sealed for its recipient.\n" +
-			"The bytes include what a bank seals for itself, to resume after a restart.\n")
+			"The bytes include what a bank seals for itself, to resume after a restart.\n" +
+			"The records alone cannot rule out cheating, in the key generation or later.\n")
 	}
 }
