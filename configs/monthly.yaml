@@ -10,7 +10,7 @@ key_bits: 2048                       # of the key that the session generates for
 periods: 1                           # more of them find fewer launderers
 iterations: 3
 delta: 0.8
-alert_share: 0.02                    # each bank gets scores for at most 2 % of its accounts; see docs/disclosure.md
+alert_share: 0.02                    # release scores for at most 2 % of each bank's accounts; see docs/disclosure.md
 covers: MONTH                        # data with dates of another month are refused: use riskprop prepare --days
 max_runs: 1                          # a second run on the same data could open other accounts
                                      # To repeat a month, see docs/troubleshooting.md

@@ -1,6 +1,7 @@
 # A monthly propagation by the neighbourhood method; used like monthly.yaml.
 # Its scores come from riskprop monthly, or from riskprop learn --hide-reports --mean-score 0.01.
 # docs/disclosure.md says what each limit hides, and what it costs in detection.
+# No limit bounds what a cheating bank learns.
 version: 3
 kind: propagate
 session: neighbourhood-MONTH
@@ -11,7 +12,7 @@ method: neighbourhood                # risk spreads to payers and payees; the da
 mean_score: 0.01                     # every bank scales its initial scores to this mean: see docs/learning.md
 min_amount: 10                       # smaller edges carry no score, so a cent does not buy a look at an account
                                      # It is in the currency unit of the data: 10 suits euros or dollars
-alert_share: 0.02                    # each bank gets scores for at most 2 % of its accounts: those that rank first jointly
+alert_share: 0.02                    # release scores for at most 2 % of each bank's accounts: those that rank first jointly
 covers: MONTH                        # data with dates of another month are refused: use riskprop prepare --days
 max_runs: 1                          # a second run on the same data could open other accounts
                                      # To repeat a month, see docs/troubleshooting.md

@@ -8,7 +8,7 @@ key_bits: 2048                       # of the key that the session generates for
 periods: 3                           # those of the example data; with your own take 1, since more find fewer launderers
 iterations: 3
 delta: 0.8
-alert_share: 0.02                    # each bank gets scores for at most 2 % of its accounts; without it, for all
+alert_share: 0.02                    # release scores for at most 2 % of each bank's accounts; without it, for all
 grace: 1m                            # how long the opening of the scores waits for silent banks
 rules: own_funds                     # or reference: cash does not count, and without income a score shrinks
 # leave_out: [wages]                 # kinds of transactions that do not count

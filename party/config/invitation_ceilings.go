@@ -88,11 +88,11 @@ type MonthlyCeilings struct {
 	Banks []Ceiling `json:"banks"` // each bank's ceiling; empty if none were agreed
 }
 
-// Ceiling limits how many accounts a bank may announce and how many scores it may receive.
+// Ceiling limits how many accounts a bank may announce and how many scores are released to it.
 type Ceiling struct {
 	Name     string `json:"name"`
 	Accounts int    `json:"accounts"`
-	Scores   int    `json:"scores"` // maximum scores received per run
+	Scores   int    `json:"scores"` // maximum scores released per run
 }
 
 // Ceilings returns the per-member ceilings for each range of months, in order. A range without

@@ -18,7 +18,7 @@ import (
 // the riskprop command.
 type Parameters struct {
 	KeyBits   int // key size; 0 means 2048
-	Threshold int // maximum number of colluding banks tolerated; 0 means (banks-1)/2
+	Threshold int // maximum number of colluding semi-honest banks; 0 means (banks-1)/2
 
 	// Delta holds the damping factor, in [0, 1), for each iteration of a period: the fraction of a
 	// score that comes from the account's payers. The default is three iterations of 0.8.
@@ -38,8 +38,8 @@ type Parameters struct {
 	OpenShare float64      // fraction of each bank's scores to release (neighbourhood only); 0 means all
 
 	// AlertShare, if non-zero, is the fraction of each bank's accounts that can become alerts. No
-	// other scores are revealed. Setting it selects protocol version 6. It cannot be combined with
-	// Noise or OpenShare.
+	// other scores are released, but a bank that cheats may learn any score that is sent to it.
+	// Setting it selects protocol version 6. It cannot be combined with Noise or OpenShare.
 	AlertShare float64
 
 	// HubLimit, if non-zero, is the [Party.HubLimit] of every bank in a local run. It requires the

@@ -15,7 +15,7 @@ import (
 // ConsortiumOptions holds the options of the consortium command.
 type ConsortiumOptions struct {
 	Files       []string `arg:"" name:"file" help:"Public files of all parties, as riskprop init wrote them: 3 to 31 members, one operator, and at most one auditor."`
-	Threshold   *int     `placeholder:"T" help:"Any T+1 members can decrypt together, and T cannot (default: the maximum, just under half the members)."`
+	Threshold   *int     `placeholder:"T" help:"Any T+1 members can decrypt together, and T that follow the protocol cannot (default: the maximum, just under half the members)."`
 	Fingerprint bool     `help:"Print only the fingerprint of the given consortium file."`
 	ui.Format
 }

@@ -91,10 +91,10 @@ func describeRelease(v *config.Invitation, month string) string {
 	}
 	format := "each bank gets joint scores for at most %g %% of its accounts (rounded up) per run."
 	if m.AlertShare == 0 {
-		format = "each bank chooses %g %% of its accounts (rounded up) for joint scores per run (open_share). " +
-			"A cheating bank can decrypt other scores, which only an audit of its data reveals."
+		format = "each bank chooses %g %% of its accounts (rounded up) for joint scores per run (open_share)."
 	}
-	return fmt.Sprintf(format, 100*float64(share)/schema.ShareUnit)
+	return fmt.Sprintf(format, 100*float64(share)/schema.ShareUnit) +
+		" A cheating bank may learn any score that is sent to it."
 }
 
 // restates reports whether t merely repeats the accepted term: the text is the same, and all of t's

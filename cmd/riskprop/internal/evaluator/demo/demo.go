@@ -55,7 +55,7 @@ type Shared struct {
 	OpenShare  float64  `default:"1" placeholder:"SHARE" help:"Release joint scores only for this share of each bank's accounts, those that rank highest alone. Requires --method neighbourhood."`
 	AlertShare *float64 `placeholder:"SHARE" help:"Release joint scores only for this share of each bank's accounts (such as 0.02), those that rank highest jointly. Cannot be used with --noise or --open-share."`
 	KeyBits    uint32   `default:"2048" help:"Size of the shared key in bits. Use less than 2048 only for tests."`
-	Threshold  *uint32  `placeholder:"T" help:"Any T+1 banks can decrypt together, but T cannot (default: the largest number below half of the banks)."`
+	Threshold  *uint32  `placeholder:"T" help:"Any T+1 banks can decrypt together, but T that follow the protocol cannot (default: the largest number below half of the banks)."`
 	ui.Format
 }
 

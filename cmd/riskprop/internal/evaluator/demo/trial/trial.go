@@ -168,7 +168,7 @@ func (t Trial) printNextSteps(u *ui.UI, p *plan, r report, o *operator) {
 			100*share)
 	}
 	u.Say("The log is %s, on %s.", r.Log, strings.Join(r.Servers, ", "))
-	u.Say("\nRun each bank in its own terminal, or copy its folder to any machine that can reach the server:")
+	u.Say("\nRun each bank in its own terminal, or move its folder to any machine that can reach the server:")
 	for _, name := range r.Members {
 		u.Say("  riskprop party -c %s", folder(name))
 	}
