@@ -18,7 +18,11 @@ import (
 	"io/fs"
 )
 
-//go:embed alice/*.csv bob/*.csv charlie/*.csv
+// The files are named, so that a user's own files in these folders do not enter the binary.
+//
+//go:embed alice/accounts.csv alice/expected.csv alice/transactions.csv
+//go:embed bob/accounts.csv bob/expected.csv bob/transactions.csv
+//go:embed charlie/accounts.csv charlie/expected.csv charlie/transactions.csv
 var files embed.FS
 
 // Folder contains the data of one bank.

@@ -3,10 +3,6 @@ package party_test
 import (
 	"encoding/binary"
 	"errors"
-	"go/ast"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"riskprop/party"
@@ -151,38 +147,4 @@ func refsTo(w *world, head schema.Slot) []schema.Ref {
 		}
 	}
 	return refs
-}
-
-// TestEveryFuzzHasSeeds checks that every Fuzz function of the module has seeds in its testdata, so
-// that a lost corpus is noticed.
-func TestEveryFuzzHasSeeds(t *testing.T) {
-	count := 0
-	err := filepath.WalkDir("..", func(folder string, entry os.DirEntry, err error) error {
-		if err != nil || !entry.IsDir() {
-			return err
-		}
-		if name := entry.Name(); (folder != ".." && strings.HasPrefix(name, ".")) || name == "testdata" {
-			return filepath.SkipDir
-		}
-		if found, err := filepath.Glob(filepath.Join(folder, "*_test.go")); err != nil || len(found) == 0 {
-			return err
-		}
-		for _, file := range parse(t, folder, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
-			for _, decl := range file.Decls {
-				f, ok := decl.(*ast.FuncDecl)
-				if !ok || f.Recv != nil || !strings.HasPrefix(f.Name.Name, "Fuzz") {
-					continue
-				}
-				count++
-				seeds, err := filepath.Glob(filepath.Join(folder, "testdata", "fuzz", f.Name.Name, "*"))
-				if err != nil || len(seeds) == 0 {
-					t.Errorf("%s: %s has no seeds in testdata: %v", folder, f.Name.Name, err)
-				}
-			}
-		}
-		return nil
-	})
-	if err != nil || count == 0 {
-		t.Fatalf("%d Fuzz functions: %v", count, err)
-	}
 }

@@ -83,7 +83,7 @@ func TestPackageMap(t *testing.T) {
 
 // publicPackages returns the import paths that another module can use.
 func publicPackages(t *testing.T) (paths []string) {
-	for folder := range imports(t, moduleRoot(t)) {
+	for folder := range imports(t) {
 		if !isWithin(folder, "cmd") && !strings.Contains(folder, "/internal") {
 			paths = append(paths, module+"/"+folder)
 		}

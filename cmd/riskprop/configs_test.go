@@ -61,10 +61,9 @@ func TestConfigsScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	work := filepath.Join(t.TempDir(), "work")
-	data, err := filepath.Abs("../../exampledata")
-	if err != nil {
-		t.Fatal(err)
-	}
+	clone := t.TempDir()
+	copyProjectFolder(t, clone, "exampledata")
+	data := filepath.Join(clone, "exampledata")
 	ctx, cancel := context.WithTimeout(t.Context(), clitest.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", filepath.Join(copyConfigs(t, port), "run.sh"), work)
@@ -228,12 +227,11 @@ func TestConfigsParse(t *testing.T) {
 	}
 }
 
-// globConfigs returns the files in configsFolder that match pattern.
-func globConfigs(t *testing.T, pattern string) []string {
+// globConfigs returns the project's files in configsFolder that match pattern.
+func globConfigs(t *testing.T, pattern string) (paths []string) {
 	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(configsFolder, pattern))
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("%s matches %q, %v", pattern, paths, err)
+	for _, name := range globProject(t, "configs/"+pattern) {
+		paths = append(paths, filepath.Join(configsFolder, "..", name))
 	}
 	return paths
 }

@@ -131,14 +131,10 @@ func TestDocumentedDefaults(t *testing.T) {
 // that exist.
 func TestDocumentedMetrics(t *testing.T) {
 	t.Parallel()
-	root := moduleRoot(t)
 	var names []string
-	for folder := range imports(t, root) {
-		paths, _ := filepath.Glob(filepath.Join(root, folder, "*.go"))
-		for _, path := range paths {
-			if !strings.HasSuffix(path, "_test.go") {
-				names = append(names, metricNames(t, filepath.Join(folder, filepath.Base(path)))...)
-			}
+	for _, file := range goFiles(t) {
+		if !strings.HasSuffix(file, "_test.go") {
+			names = append(names, metricNames(t, file)...)
 		}
 	}
 	for _, audience := range []string{"bank", "operator", "month"} {
@@ -290,7 +286,7 @@ func TestMarkdownLinksResolve(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	root, count := moduleRoot(t), 0
-	for page := range documents(t, root) {
+	for page := range documents(t) {
 		for _, link := range captures(`\]\(([^):]+)\)`, prose(t, page)) {
 			count++
 			file, anchor, _ := strings.Cut(link, "#")
@@ -317,9 +313,11 @@ func TestMessageLinksResolve(t *testing.T) {
 	t.Parallel()
 	root := os.DirFS(moduleRoot(t))
 	count := 0
-	check := func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || strings.Contains(path, "/testdata/") || filepath.Ext(path) == ".test" {
-			return err
+	folders := []string{"bus", "cmd/riskprop/internal", "configs", "party"}
+	for _, path := range projectFiles(t) {
+		isShipped := slices.ContainsFunc(folders, func(folder string) bool { return isWithin(path, folder) })
+		if !isShipped || strings.Contains(path, "/testdata/") || filepath.Ext(path) == ".test" {
+			continue
 		}
 		for _, link := range captures(`(docs/\w+\.md(?:#[\w-]+)?)`, readPage(t, path)) {
 			count++
@@ -329,12 +327,6 @@ func TestMessageLinksResolve(t *testing.T) {
 			} else if anchor != "" && !slices.Contains(anchors(prose(t, page)), anchor) {
 				t.Errorf("%s: %s: there is no such heading", path, link)
 			}
-		}
-		return nil
-	}
-	for _, folder := range []string{"bus", "cmd/riskprop/internal", "configs", "party"} {
-		if err := fs.WalkDir(root, folder, check); err != nil {
-			t.Fatal(err)
 		}
 	}
 	if count < 50 {

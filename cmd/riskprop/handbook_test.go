@@ -146,9 +146,9 @@ esac
 exec %[1]q "$@"
 `, binary, port, port+1, port+2, port+3, port+6, server)
 	root := t.TempDir()
+	copyProjectFolder(t, root, "exampledata")
 	if err := errors.Join(
 		os.Rename(copyConfigs(t, port), filepath.Join(root, "configs")),
-		os.CopyFS(filepath.Join(root, "exampledata"), os.DirFS("../../exampledata")),
 		writeScript(filepath.Join(root, "riskprop"), wrapper),
 	); err != nil {
 		t.Fatal(err)
@@ -201,7 +201,7 @@ func TestDocumentedCommands(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	count := 0
-	for file := range documents(t, moduleRoot(t)) {
+	for file := range documents(t) {
 		commands := captures("`riskprop ([^`]+)`", readPage(t, file))
 		for _, block := range codeBlocks(readPage(t, file), "sh") {
 			commands = append(commands, captures(`(?m)^(?:\./)?riskprop ([^#>|&\n]+)`, block)...)

@@ -1,15 +1,11 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"go/parser"
 	"go/token"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -241,14 +237,6 @@ func allowedImporters() map[string]string {
 	}
 }
 
-// topLevel returns the names allowed in the module root, apart from hidden and git-ignored files.
-func topLevel() []string {
-	return []string{
-		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "party", "schema",
-		"go.mod", "go.sum", "CHANGELOG.md", "LICENSE", "README.md",
-	}
-}
-
 const module = "riskprop"
 
 // isWithin reports whether path is root or a descendant of it.
@@ -283,87 +271,31 @@ func matchesFolder(allowed, folder string) bool {
 	return allowed == "*" || allowed == folder || (all && strings.HasPrefix(folder, parent+"/"))
 }
 
-// moduleRoot returns the nearest enclosing directory that contains a go.mod file.
-func moduleRoot(t *testing.T) string {
-	t.Helper()
-	dir, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir
-		}
-		if dir == filepath.Dir(dir) {
-			t.Fatal("no go.mod above the test")
-		}
-		dir = filepath.Dir(dir)
-	}
-}
-
-// imports maps each package folder under root to the imports of its non-test files, ignoring build
+// imports maps each package folder to the imports of its non-test files, ignoring build
 // constraints.
-func imports(t *testing.T, root string) map[string][]string {
+func imports(t *testing.T) map[string][]string {
 	t.Helper()
 	found := map[string][]string{}
-	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+	for _, name := range goFiles(t) {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), name, readPage(t, name), parser.ImportsOnly)
 		if err != nil {
-			return err
+			t.Fatal(err)
 		}
-		if entry.IsDir() {
-			return skipFolder(root, path)
-		}
-		if filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
-			return nil
-		}
-		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ImportsOnly)
-		if err != nil {
-			return err
-		}
-		folder, err := filepath.Rel(root, filepath.Dir(path))
-		if err != nil {
-			return err
-		}
-		folder = filepath.ToSlash(folder)
+		folder := path.Dir(name)
 		found[folder] = append(found[folder], []string{}...) // record the folder even if it imports nothing
 		for _, spec := range file.Imports {
-			name, err := strconv.Unquote(spec.Path.Value)
-			if err != nil {
-				return err
-			}
-			found[folder] = append(found[folder], name)
+			found[folder] = append(found[folder], strings.Trim(spec.Path.Value, `"`))
 		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	return found
 }
 
-// skipFolder returns filepath.SkipDir for folders that the go tool ignores: hidden folders,
-// testdata and nested modules.
-func skipFolder(root, path string) error {
-	name := filepath.Base(path)
-	if path == root {
-		return nil
-	}
-	if strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") || name == "testdata" {
-		return filepath.SkipDir
-	}
-	_, err := os.Stat(filepath.Join(path, "go.mod"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return filepath.SkipDir
-}
-
 func TestImportsFollowRules(t *testing.T) {
 	t.Parallel()
-	found := imports(t, moduleRoot(t))
+	found := imports(t)
 	rows := map[string]importRule{}
 	for _, r := range importRules() {
 		if _, twice := rows[r.folder]; twice {
@@ -447,39 +379,17 @@ func TestImportRuleCheck(t *testing.T) {
 // TestPackagesLinkToEntryPoint checks that every other public package's comment links to
 // party/riskprop, the library's entry point.
 func TestPackagesLinkToEntryPoint(t *testing.T) {
-	root := moduleRoot(t)
-	for folder := range imports(t, root) {
+	for folder := range imports(t) {
 		if isWithin(folder, "cmd") || strings.Contains(folder, "/internal") || folder == "party/riskprop" {
 			continue
 		}
-		paths, err := filepath.Glob(filepath.Join(root, folder, "*.go"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		leads := func(path string) bool {
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.PackageClauseOnly|parser.ParseComments)
+		leads := func(name string) bool {
+			const mode = parser.PackageClauseOnly | parser.ParseComments
+			file, err := parser.ParseFile(token.NewFileSet(), name, readPage(t, name), mode)
 			return err == nil && strings.Contains(file.Doc.Text(), "[riskprop/party/riskprop]")
 		}
-		if !slices.ContainsFunc(paths, leads) {
+		if !slices.ContainsFunc(globProject(t, folder+"/*.go"), leads) {
 			t.Errorf("the package comment of %s does not link to [riskprop/party/riskprop]", folder)
-		}
-	}
-}
-
-func TestTopLevel(t *testing.T) {
-	entries, err := os.ReadDir(moduleRoot(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ignored := strings.Fields(".* " + readPage(t, ".gitignore")) // includes the output of the README's commands
-	for _, entry := range entries {
-		name := entry.Name()
-		isIgnored := slices.ContainsFunc(ignored, func(pattern string) bool {
-			matched, _ := filepath.Match(strings.Trim(pattern, "/"), name) // a bad pattern matches nothing
-			return matched
-		})
-		if !isIgnored && !slices.Contains(topLevel(), name) {
-			t.Errorf("%s does not belong to the top level", name)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func runOnStockServer(t *testing.T, script string) *terminal {
 	port := clitest.FreePorts(t, 1)
 	s := newTerminal(t, fmt.Sprint("NATS_URL=127.0.0.1:", port))
 	s.start(fmt.Sprint("nats-server -js -a 127.0.0.1 -p ", port))
-	clitest.Check(t, os.CopyFS(filepath.Join(s.dir, "exampledata"), os.DirFS("../../exampledata")))
+	copyProjectFolder(t, s.dir, "exampledata")
 	script = shellPrelude + "until (: </dev/tcp/127.0.0.1/4222); do sleep 0.1; done\n" + script + "wait $pids\n"
 	script = strings.NewReplacer(":4222", fmt.Sprint(":", port), "/4222)", fmt.Sprint("/", port, ")"),
 		" &\n", " & pids+=\" $!\"\n").Replace(script)
@@ -50,7 +50,7 @@ func TestOneRunOfTheManual(t *testing.T) {
 	}
 	s.run("riskprop doctor -c pilot/alice --session pilot/run.yaml")
 
-	clitest.Check(t, os.CopyFS(filepath.Join(s.dir, "configs"), os.DirFS("../../configs")))
+	copyProjectFolder(t, s.dir, "configs")
 	s.run("riskprop invite -c pilot/operator --shared-account --server nats://$NATS_URL " +
 		"--session configs/monthly.yaml --codes configs/codes.yaml pilot/*/*.pub.yaml > invited.txt")
 	s.run("riskprop log create -c pilot/operator")

@@ -4,8 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io/fs"
-	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,59 +14,34 @@ import (
 )
 
 // documents maps the path of each Markdown document to its headings.
-func documents(t *testing.T, root string) map[string][]string {
+func documents(t *testing.T) map[string][]string {
 	t.Helper()
 	found := make(map[string][]string)
-	for _, folder := range append([]string{".github"}, topLevel()...) {
-		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, entry fs.DirEntry, err error) error {
-			if err != nil || filepath.Ext(path) != ".md" {
-				return nil // skip missing folders and non-Markdown files
+	for _, name := range projectFiles(t) {
+		if filepath.Ext(name) != ".md" {
+			continue
+		}
+		for line := range strings.Lines(readPage(t, name)) {
+			if strings.HasPrefix(line, "#") {
+				found[name] = append(found[name], strings.TrimSpace(strings.TrimLeft(line, "# ")))
 			}
-			text, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
-			name, err := filepath.Rel(root, path)
-			for line := range strings.Lines(string(text)) {
-				if strings.HasPrefix(line, "#") {
-					found[name] = append(found[name], strings.TrimSpace(strings.TrimLeft(line, "# ")))
-				}
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
 		}
 	}
 	return found
 }
 
 // forEachComment calls check for every comment group in the module's Go files.
-func forEachComment(t *testing.T, root string, check func(place, folder, text string)) {
+func forEachComment(t *testing.T, check func(place, folder, text string)) {
 	t.Helper()
-	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		if entry.IsDir() {
-			return skipFolder(root, path)
-		}
-		if filepath.Ext(path) != ".go" {
-			return nil
-		}
+	for _, name := range goFiles(t) {
 		files := token.NewFileSet()
-		file, err := parser.ParseFile(files, path, nil, parser.ParseComments)
+		file, err := parser.ParseFile(files, name, readPage(t, name), parser.ParseComments)
 		if err != nil {
-			return err
+			t.Fatal(err)
 		}
-		folder, err := filepath.Rel(root, filepath.Dir(path))
 		for _, group := range file.Comments {
-			check(files.Position(group.Pos()).String(), folder, strings.Join(strings.Fields(group.Text()), " "))
+			check(files.Position(group.Pos()).String(), path.Dir(name), strings.Join(strings.Fields(group.Text()), " "))
 		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -76,10 +50,9 @@ func forEachComment(t *testing.T, root string, check func(place, folder, text st
 func TestCommentReferencesResolve(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	root := moduleRoot(t)
-	known, count := documents(t, root), 0
+	known, count := documents(t), 0
 	reference := regexp.MustCompile(`([A-Za-z0-9_./-]+\.md)(?:, sections? ([0-9]+(?:\.[0-9]+)*)(?:(?: to |, | and )([0-9]+(?:\.[0-9]+)*))?)?`)
-	forEachComment(t, root, func(place, folder, text string) {
+	forEachComment(t, func(place, folder, text string) {
 		for _, match := range reference.FindAllStringSubmatch(text, -1) {
 			count++
 			headings := headingsOf(known, folder, match[1])
@@ -127,14 +100,13 @@ func hasSection(headings []string, section string) bool {
 func TestDocLinksResolve(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	root := moduleRoot(t)
 	names := make(map[string]map[string]bool) // declared names, keyed by folder
-	for folder := range imports(t, root) {
-		names[folder] = declaredNames(t, filepath.Join(root, folder))
+	for folder := range imports(t) {
+		names[folder] = declaredNames(t, folder)
 	}
 	link := regexp.MustCompile(`\[\*?([A-Z][A-Za-z0-9]*(?:\.[A-Z][A-Za-z0-9]*)?)\](?:[^(\[:]|$)`)
 	citation := regexp.MustCompile(`^[A-Z]+[0-9]+$|^[A-Z][A-Za-z+]*[0-9]{2}$`) // a citation such as [BF97]
-	forEachComment(t, root, func(place, folder, text string) {
+	forEachComment(t, func(place, folder, text string) {
 		for _, match := range link.FindAllStringSubmatch(text, -1) {
 			if !citation.MatchString(match[1]) && !names[folder][match[1]] {
 				t.Errorf("%s: there is no %s in %s", place, match[1], folder)
@@ -148,12 +120,8 @@ func TestDocLinksResolve(t *testing.T) {
 func declaredNames(t *testing.T, folder string) map[string]bool {
 	t.Helper()
 	names := make(map[string]bool)
-	paths, err := filepath.Glob(filepath.Join(folder, "*.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range paths {
-		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+	for _, name := range globProject(t, folder+"/*.go") {
+		file, err := parser.ParseFile(token.NewFileSet(), name, readPage(t, name), 0)
 		if err != nil {
 			t.Fatal(err)
 		}

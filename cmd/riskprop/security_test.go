@@ -1,10 +1,7 @@
 package main
 
 import (
-	"io/fs"
 	"math"
-	"os"
-	"path"
 	"regexp"
 	"strconv"
 	"strings"
@@ -21,16 +18,10 @@ const (
 func TestSecurityCitesRealTests(t *testing.T) {
 	t.Parallel()
 	declared := map[string]bool{}
-	err := fs.WalkDir(os.DirFS(moduleRoot(t)), ".", func(file string, _ fs.DirEntry, err error) error {
-		if strings.HasSuffix(file, "_test.go") {
-			for _, name := range captures(`(?m)^func (Test\w+)\(`, readPage(t, file)) {
-				declared[name] = true
-			}
+	for _, file := range goFiles(t) {
+		for _, name := range captures(`(?m)^func (Test\w+)\(`, readPage(t, file)) {
+			declared[name] = true
 		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	for _, page := range []string{securityPage, architecturePage} {
 		for _, name := range captures(`\b(Test[A-Z]\w*)`, readPage(t, page)) {
@@ -92,11 +83,7 @@ func TestSecurityReadingOrderSizes(t *testing.T) {
 // sourceLines counts the lines of the non-test Go files in the folders that match a pattern.
 func sourceLines(t *testing.T, folders string) (lines int) {
 	t.Helper()
-	files, err := fs.Glob(os.DirFS(moduleRoot(t)), path.Join(folders, "*.go"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%s has no Go files (%v)", folders, err)
-	}
-	for _, file := range files {
+	for _, file := range globProject(t, folders+"/*.go") {
 		if !strings.HasSuffix(file, "_test.go") {
 			lines += strings.Count(readPage(t, file), "\n")
 		}

@@ -55,33 +55,3 @@ func TestEnvironment(t *testing.T) {
 		}
 	}
 }
-
-// Every test binary that links code which reads the environment must also link this package. The
-// client and the commands, which read further variables, all import party/config.
-func TestImportedWhereNeeded(t *testing.T) {
-	const self = "riskprop/party/partytest/hermetic"
-	list := Go("list", "-test", "-f", `{{.ImportPath}} {{join .Deps " "}}`, "riskprop/...")
-	list.Stderr = t.Output()
-	out, err := list.Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	readsEnv := func(path string) bool {
-		return slices.Contains([]string{"riskprop/party/config", "riskprop/crypto/modular", "net/http"}, path)
-	}
-	checked := 0
-	for line := range strings.Lines(string(out)) {
-		paths := strings.Fields(line)
-		name, isTest := strings.CutSuffix(paths[0], ".test")
-		if !isTest || !slices.ContainsFunc(paths, readsEnv) {
-			continue
-		}
-		checked++
-		if !slices.Contains(paths, self) {
-			t.Errorf("add import _ %q to a test file of %s", self, name)
-		}
-	}
-	if checked == 0 {
-		t.Error("go list found no tests")
-	}
-}

@@ -20,14 +20,13 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/crypto/fixed"
+	"riskprop/exampledata"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/schema"
 )
 
 func TestMain(m *testing.M) { clitest.Main(m) }
-
-var example, _ = filepath.Abs("../../../../../../exampledata")
 
 // serve starts a server without authentication, points NATS_URL at it, and changes to a temporary
 // directory.
@@ -57,6 +56,8 @@ func serveWith(t *testing.T, settings string) string {
 
 // setUp runs demo --setup to create a trial in dir from the example data.
 func setUp(t *testing.T, dir string, flags ...string) clitest.Outcome {
+	example := t.TempDir()
+	clitest.Check(t, os.CopyFS(example, exampledata.Files()))
 	return clitest.Run(t, append([]string{"demo", "--setup", dir, "--data", example, "--key-bits", "512"}, flags...)...)
 }
 
