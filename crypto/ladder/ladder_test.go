@@ -275,3 +275,17 @@ func TestAnyFlagsKeepTheCap(t *testing.T) {
 		}
 	}
 }
+
+// A share that is expanded from a seed hides the secret only as well as the seed's bytes that it uses.
+func TestSharesUseTheirWholeSeed(t *testing.T) {
+	s := ladder.Sharing{Parties: 3, Threshold: 1}
+	seed := make([]byte, 32)
+	seen := map[string]bool{string(s.Share(0, 0, 16, seed).Bytes()): true}
+	for i := range seed {
+		seed[i] = 1
+		seen[string(s.Share(0, 0, 16, seed).Bytes())] = true
+	}
+	if len(seen) != 33 {
+		t.Errorf("got %d different shares from 33 seeds", len(seen))
+	}
+}

@@ -1,0 +1,237 @@
+package party_test
+
+import (
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+	"testing"
+
+	"gonum.org/v1/gonum/stat"
+
+	"riskprop/crypto/fixed"
+	"riskprop/crypto/sample"
+	"riskprop/party"
+	"riskprop/party/partytest/long"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// checkRandomizers fails t unless every ciphertext has a randomizer of its own, which depends on the
+// bank's root key and on the transcript.
+//
+// A ciphertext's residue modulo N is its randomizer times the residue of the input. The input is
+// the same under another transcript, so it cancels in the quotient of the two residues.
+func (r *recording) checkRandomizers(t *testing.T, variants ...func(*party.Secrets) *party.Secrets) {
+	t.Helper()
+	seen := windowSet{}
+	residues := func(u *turn, sent mailing) []*big.Int {
+		ciphertexts := r.ciphertexts(u, sent)
+		for _, c := range ciphertexts {
+			c.Mod(c, r.key.N)
+		}
+		return ciphertexts
+	}
+	for _, u := range r.turns {
+		sent := residues(u, u.sent)
+		if sent == nil {
+			continue
+		}
+		seen.addNew(t, sent, fmt.Sprintf("a residue of %v", u))
+		for _, variant := range variants {
+			other := residues(u, u.resend(variant(u.secrets)))
+			if len(other) != len(sent) {
+				t.Fatalf("%v: got %d and %d different ciphertexts", u, len(sent), len(other))
+			}
+			seen.addNew(t, other, fmt.Sprintf("a residue of %v with other secrets", u))
+			for i, residue := range other {
+				residue.ModInverse(residue, r.key.N)
+				residue.Mul(residue, sent[i]).Mod(residue, r.key.N)
+			}
+			seen.addNew(t, other, fmt.Sprintf("a quotient of two residues of %v", u))
+		}
+	}
+	if len(seen) == 0 {
+		t.Fatal("the session has no ciphertexts")
+	}
+}
+
+func otherRoot(s *party.Secrets) *party.Secrets { return s.WithOtherRoot(0) }
+
+func otherTranscript(s *party.Secrets) *party.Secrets { return s.WithOtherTranscript() }
+
+// The quotient of two ciphertexts with one randomizer shows the difference of their plaintexts, and
+// a public randomizer shows the plaintext itself.
+func TestRandomizersAreSecretAndFresh(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, r *recording) { r.checkRandomizers(t, otherRoot, otherTranscript) })
+}
+
+// The parts of a long message are computed separately, and must not start their streams afresh.
+func TestLongMessagesRepeatNoRandomness(t *testing.T) {
+	long.NoRace(t)
+	const keyBits = 256 // one alert value in each ciphertext
+	perPart, extra := schema.PerPart(keyBits/8), 20
+	r := recordSession(t, recordedSetting{version: newestVersion(), banks: 3, alerts: true,
+		accounts: perPart + extra, keyBits: keyBits})
+	helper := r.turnOf(1, "mask")
+	masks := r.ciphertexts(helper, helper.sent)
+	if len(masks) < perPart+extra {
+		t.Fatalf("%d masks fit into one part", len(masks))
+	}
+	r.checkRandomizers(t, otherTranscript)
+	windowSet{}.addNew(t, r.decrypt(slices.Concat(masks[:extra], masks[perPart:])), "a mask")
+}
+
+// Ciphertexts keep a mark in their Jacobi symbol, unless the sender flips each symbol by a secret,
+// fresh bit of its own (PROTOCOL.md, section 4.2).
+func TestJacobiSymbolsAreSecretAndFresh(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, r *recording) {
+		if !r.manifest.OwnKey() {
+			return // protocols 4 and 5 keep the symbols
+		}
+		for _, u := range r.turns {
+			sent := r.ciphertexts(u, u.sent)
+			if len(sent) < 64 {
+				continue
+			}
+			for _, other := range []*party.Secrets{otherRoot(u.secrets), otherTranscript(u.secrets)} {
+				var flipped []bool
+				for i, c := range r.ciphertexts(u, u.resend(other)) {
+					flipped = append(flipped, big.Jacobi(c, r.key.N) != big.Jacobi(sent[i], r.key.N))
+				}
+				flips, changes := 0.0, 0.0 // changes counts neighbours that differ
+				for i, flip := range flipped {
+					if flip {
+						flips++
+					}
+					if flip != flipped[(i+1)%len(flipped)] {
+						changes++
+					}
+				}
+				n := float64(len(flipped))
+				if limit := 2.5 * math.Sqrt(n); math.Abs(flips-n/2) > limit || math.Abs(changes-n/2) > limit { // 5σ
+					t.Errorf("%v: %v of %v symbols flip with other secrets, in %v runs", u, flips, n, changes)
+				}
+			}
+		}
+	})
+}
+
+// noiseChange returns how much each score that bank 0 sends in a step changes with other secrets,
+// in units of the noise's standard deviation. It fails t if two accounts have the same change.
+func (r *recording) noiseChange(t *testing.T, step int, vary func(*party.Secrets) *party.Secrets) (changes []float64) {
+	t.Helper()
+	u := r.turnOf(0, fmt.Sprint("scores.0.", step))
+	scores := r.decrypt(r.ciphertexts(u, u.sent))
+	if len(scores) != r.accounts {
+		t.Fatalf("got %d ciphertexts for %d accounts: recipients could average their noise", len(scores), r.accounts)
+	}
+	scaleBits := int(r.manifest.ScoreBits) + step*int(r.manifest.WeightBits)
+	half := new(big.Int).Rsh(r.key.N, 1)
+	odd := 0
+	for i, x := range r.decrypt(r.ciphertexts(u, u.resend(vary(u.secrets)))) {
+		x.Sub(x, scores[i]).Add(x, half).Mod(x, r.key.N).Sub(x, half)
+		odd += int(x.Bit(0))
+		changes = append(changes, fixed.Float(x, scaleBits)/recordedNoise)
+	}
+	if distinct := len(slices.Compact(slices.Sorted(slices.Values(changes)))); distinct != len(changes) || odd == 0 {
+		t.Fatalf("step %d: %d accounts have %d different changes, %d of them odd", step, len(changes), distinct, odd)
+	}
+	return changes
+}
+
+// Noise is the sum of two secret draws of variance 1, in units of its standard deviation. One is
+// fixed, so that it does not average out. The other is fresh in each step, so that a chain of
+// accounts cannot cancel it (PROTOCOL.md, section 3.8).
+func TestNoiseIsSecretFixedAndFresh(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, r *recording) {
+		if r.manifest.Noise == 0 {
+			return
+		}
+		// Each change is a difference of two draws. Another root changes both draws, and another
+		// transcript only the fresh one.
+		var both, fresh [2][]float64
+		for step := range 2 {
+			both[step] = r.noiseChange(t, step, otherRoot)
+			fresh[step] = r.noiseChange(t, step, otherTranscript)
+		}
+		for _, c := range []struct {
+			name                 string
+			got, want, tolerance float64 // a tolerance is about four standard errors
+		}{
+			{"variance of both draws in step 0", stat.Variance(both[0], nil), 4, 1.3},
+			{"variance of both draws in step 1", stat.Variance(both[1], nil), 4, 1.3},
+			{"variance of the fresh draw in step 0", stat.Variance(fresh[0], nil), 2, 0.65},
+			{"variance of the fresh draw in step 1", stat.Variance(fresh[1], nil), 2, 0.65},
+			{"covariance of the two steps", stat.Covariance(both[0], both[1], nil), 2, 1},
+		} {
+			if !(math.Abs(c.got-c.want) <= c.tolerance) {
+				t.Errorf("%s: got %.2f, want %v", c.name, c.got, c.want)
+			}
+		}
+	})
+}
+
+// order returns the account at each position of bank 0, from its messages in final.
+func (r *recording) order(sent mailing) (accounts []int) {
+	scaleBits := propagate.ScorePacking(r.manifest).ScaleBits()
+	slotBits := scaleBits + 2
+	per := (r.keyBits - 85) / slotBits
+	for _, packed := range r.decrypt(r.ciphertexts(r.turnOf(0, "final"), sent)) {
+		for range per {
+			slot := new(big.Int)
+			packed.QuoRem(packed, powerOfTwo(slotBits), slot)
+			accounts = append(accounts, int(math.Round(fixed.Float(slot, scaleBits)/r.initialScore(0)))-1)
+		}
+	}
+	return accounts[:r.accounts]
+}
+
+// The flags are public by position, so positions must say nothing about accounts. The order is a
+// uniform shuffle by the bank's whole secret seed (PROTOCOL.md, section 4.3).
+func TestPositionsAreSecret(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, r *recording) {
+		if !r.alerts {
+			return
+		}
+		final := r.turnOf(0, "final")
+		order := r.order(final.sent)
+		other := r.order(final.resend(otherRoot(final.secrets)))
+		kept := 0
+		for position, account := range order {
+			if account == position || account == other[position] {
+				kept++
+			}
+		}
+		if kept > 12 { // 2 are expected
+			t.Errorf("%d of %d accounts have their own position, or the same with another root", kept, len(order))
+		}
+
+		stream := sample.Stream([32]byte(r.turnOf(0, "mask").sent[0]))
+		var uniform []int
+		for account := range r.accounts {
+			position := sample.Below(stream, big.NewInt(int64(account+1))).Int64()
+			uniform = append(uniform, account)
+			uniform[account], uniform[position] = uniform[position], account
+		}
+		if !slices.Equal(order, uniform) {
+			t.Error("the order is not the Fisher-Yates shuffle of the bank's seed")
+		}
+	})
+}
+
+// A mask below N/t hides a packed plaintext only if that is 80 bits shorter, for every t up to 15.
+func TestMasksExceedThePlaintexts(t *testing.T) {
+	for version := uint8(schema.ManifestVersion3); version <= newestVersion(); version++ {
+		for scoreBits := range uint32(64) {
+			m := schema.PropagateManifest{Version: version, Periods: 1, AlertShare: 1, ScoreBits: 24 + scoreBits,
+				WeightBits: 28, Delta: []uint64{1}}
+			per, err := propagate.PerCiphertext(m, 2048)
+			plaintextBits := per * (propagate.ScorePacking(m).ScaleBits() + 2)
+			if maskBits := 2047 - 4; err != nil || plaintextBits+80 > maskBits {
+				t.Errorf("version %d: got a plaintext of %d bits under a mask of %d: %v",
+					version, plaintextBits, maskBits, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,416 @@
+package party_test
+
+import (
+	"fmt"
+	"iter"
+	"math/big"
+	"slices"
+	"strings"
+	"testing"
+	"testing/cryptotest"
+
+	"riskprop/crypto/biprime"
+	"riskprop/crypto/modular"
+	"riskprop/crypto/paillier"
+	"riskprop/party"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// The privacy tests check what banks can learn, where other tests check what they compute. They
+// record honest sessions of every version that schema.VersionFeatures knows, and recover each
+// secret random value from the messages, without pinned bytes. PROTOCOL.md, section 6.1, lists the
+// values.
+//
+// A value can look random and still be public. The tests therefore repeat a bank's Round.Send with
+// one input changed: a secret value changes with the bank's root key, and a fresh one with the
+// transcript.
+
+// A mailing holds the plaintext of one bank's messages in one round, by recipient.
+type mailing map[int][]byte
+
+// A turn is one bank's part in one round.
+type turn struct {
+	bank    int
+	round   party.Round
+	plan    party.Plan
+	secrets *party.Secrets
+	sent    mailing
+	inbox   party.Inbox
+}
+
+func (u *turn) String() string { return fmt.Sprintf("bank %d in %s", u.bank, u.plan.Name) }
+
+// resend returns the messages that the bank would have sent with the given secrets.
+func (u *turn) resend(s *party.Secrets) mailing {
+	sent := mailing{}
+	for chunk, err := range u.round.Send(s) {
+		if err != nil {
+			panic(err)
+		}
+		sent[chunk.To] = append(sent[chunk.To], chunk.Data...)
+	}
+	return sent
+}
+
+// width returns the size of the elements that the bank sends to a recipient, or 0 if it sends none.
+func (u *turn) width(to int) int {
+	for _, m := range u.plan.Messages {
+		if m.From == u.bank && m.To == to {
+			return m.Width
+		}
+	}
+	return 0
+}
+
+// numbers decodes the message in sent for a recipient as a list of unsigned integers.
+func (u *turn) numbers(sent mailing, to int) (numbers []*big.Int) {
+	for element := range slices.Chunk(sent[to], max(u.width(to), 1)) {
+		numbers = append(numbers, new(big.Int).SetBytes(element))
+	}
+	return numbers
+}
+
+// kind returns the round's name without its counters, such as "scores" for "scores.0.1".
+func (u *turn) kind() string {
+	kind, _, _ := strings.Cut(u.plan.Name, ".")
+	return kind
+}
+
+// recordedRound wraps a round and its successors, and appends a turn for each to turns.
+type recordedRound struct {
+	party.Round
+	turn  *turn
+	turns *[]*turn
+}
+
+func recordRound(round party.Round, bank int, turns *[]*turn) party.Round {
+	return recordedRound{round, &turn{bank: bank, round: round, plan: round.Plan(), sent: mailing{}}, turns}
+}
+
+func (r recordedRound) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+	r.turn.secrets = s
+	*r.turns = append(*r.turns, r.turn)
+	return func(yield func(party.Chunk, error) bool) {
+		for chunk, err := range r.Round.Send(s) {
+			r.turn.sent[chunk.To] = append(r.turn.sent[chunk.To], chunk.Data...)
+			if !yield(chunk, err) {
+				return
+			}
+		}
+	}
+}
+
+func (r recordedRound) Next(in party.Inbox) (party.Round, error) {
+	r.turn.inbox = in
+	next, err := r.Round.Next(in)
+	if err != nil || next.Plan().Final {
+		return next, err
+	}
+	return recordRound(next, r.turn.bank, r.turns), nil
+}
+
+// A recordedSetting describes a session to record.
+type recordedSetting struct {
+	version  uint8
+	banks    int
+	alerts   bool
+	accounts int // number of accounts of bank 0; see readBooks
+	keyBits  int
+}
+
+func (s recordedSetting) String() string {
+	return fmt.Sprintf("version %d, %d banks, alerts %t", s.version, s.banks, s.alerts)
+}
+
+// A recording holds an honest propagation, including its key generation.
+type recording struct {
+	recordedSetting
+	threshold int
+	manifest  schema.PropagateManifest
+	ledgers   []*ledger.Ledger
+	turns     []*turn // in the order in which the banks sent
+	log       *partytest.Log
+	form      *biprime.Form
+	key       *paillier.Key
+	shares    []*big.Int // the banks' key shares
+}
+
+// recordedNoise is the standard deviation of the noise, in sessions that allow it.
+const recordedNoise = 0.01
+
+// newestVersion returns the highest manifest version.
+func newestVersion() uint8 {
+	version := uint8(schema.ManifestVersion)
+	for schema.VersionFeatures(version+1).Protocol != 0 {
+		version++
+	}
+	return version
+}
+
+// recordings caches the result of recordSession.
+var recordings = make(map[recordedSetting]*recording)
+
+// forEachRecording runs test on sessions of three banks in every version, with and without alerts
+// where the version has them. The oldest and the newest version also run with six banks, which have
+// t = 2 and a bank that is not among the first 2t+1.
+func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
+	long.NoRace(t)
+	for version := uint8(schema.ManifestVersion); version <= newestVersion(); version++ {
+		base := recordedSetting{version: version, banks: 3, accounts: 300, keyBits: 512}
+		settings := []recordedSetting{base}
+		if schema.VersionFeatures(version).OwnKey {
+			base.alerts = true
+			settings = append(settings, base)
+		}
+		if version == schema.ManifestVersion || version == newestVersion() {
+			base.banks = 6
+			settings = append(settings, base)
+		}
+		for _, s := range settings {
+			t.Run(s.String(), func(t *testing.T) { test(t, recordSession(t, s)) })
+		}
+	}
+}
+
+// recordSession returns the recording of a session, and seeds the system's randomness for t.
+func recordSession(t *testing.T, s recordedSetting) *recording {
+	t.Helper()
+	cryptotest.SetGlobalRandom(t, 1)
+	if recordings[s] == nil {
+		r := &recording{recordedSetting: s, threshold: (s.banks - 1) / 2}
+		if err := r.run(); err != nil {
+			t.Fatal(err)
+		}
+		recordings[s] = r
+	}
+	cryptotest.SetGlobalRandom(t, 2) // the test must not draw the recording's values again
+	return recordings[s]
+}
+
+func bankName(bank int) string { return fmt.Sprint("bank", bank) }
+
+// run runs the key generation, unless it is part of the propagation, and then the propagation.
+func (r *recording) run() error {
+	var names []string
+	for bank := range r.banks {
+		names = append(names, bankName(bank))
+	}
+	roster, ids, err := partytest.Identities(names...)
+	if err != nil {
+		return err
+	}
+	if r.form, err = biprime.NewForm(r.keyBits, r.banks); err != nil {
+		return err
+	}
+	r.log = partytest.NewLog(roster) // no replay: no faults are injected
+	r.setManifest(roster)
+	configs := slices.Repeat([]propagate.Config{{Roster: roster}}, r.banks)
+	if !r.manifest.OwnKey() {
+		m := schema.KeygenManifest{Version: r.version, Session: r.manifest.KeySession, Roster: roster.Digest(),
+			KeyBits: uint32(r.keyBits), Threshold: uint32(r.threshold), Kappa: 80, Batch: 64, TrialTo: 4096}
+		session := party.Session{Proto: schema.Keygen, ID: m.Session, Roster: roster}
+		ends, err := r.play(session, ids, func(int) (party.Round, [32]byte, error) {
+			first, err := keygen.Start(m, roster)
+			return first, keygen.Input(m), err
+		})
+		if err != nil {
+			return err
+		}
+		for bank, end := range ends {
+			done := end.(*keygen.Done)
+			configs[bank] = propagate.Config{Roster: roster, Key: done.Key, KeyID: done.ID, Share: done.Share}
+			r.key, r.manifest.Key = done.Key, done.ID
+		}
+	}
+	if err := r.readBooks(names); err != nil {
+		return err
+	}
+	session := party.Session{Proto: schema.Propagate, ID: r.manifest.Session, Roster: roster}
+	ends, err := r.play(session, ids, func(bank int) (party.Round, [32]byte, error) {
+		c := configs[bank]
+		c.Manifest, c.Ledger = r.manifest, r.ledgers[bank]
+		first, err := propagate.Start(c)
+		return first, c.Input(), err
+	})
+	if err != nil {
+		return err
+	}
+	if r.manifest.OwnKey() {
+		r.key = ends[0].(*propagate.Done).Key.Key
+	}
+	r.recoverKeyShares()
+	return nil
+}
+
+// setManifest chooses two iterations, with noise if the session allows it. Six banks use the full
+// randomizer.
+func (r *recording) setManifest(roster *schema.Roster) {
+	m := schema.PropagateManifest{Version: r.version, Session: "run", Roster: roster.Digest(), Periods: 1,
+		OwnFunds: true, ScoreBits: 32, WeightBits: 32, Delta: []uint64{1 << 31, 1 << 31}, MaxEdges: schema.MaxEdges,
+		FullRandomizer: r.banks > 3}
+	if m.OwnKey() {
+		m.KeyBits, m.Threshold = uint32(r.keyBits), uint32(r.threshold)
+	} else {
+		m.KeySession = "key"
+	}
+	if r.alerts {
+		m.AlertShare = schema.ShareUnit / 10
+	} else if schema.VersionFeatures(r.version).Extended {
+		m.Noise = recordedNoise * schema.ShareUnit
+	}
+	r.manifest = m
+}
+
+// initialScore returns the initial score of an account. It grows with the account's number.
+func (r *recording) initialScore(account int) float64 {
+	return float64(account+1) / float64(r.accounts+1)
+}
+
+// readBooks sets r.ledgers. Bank 0's accounts have no income, and so keep their scores. The even
+// ones pay bank 1, the odd ones bank 2, and every tenth pays both. The other banks have a few
+// accounts, which pay the next of these banks. All amounts are equal.
+func (r *recording) readBooks(names []string) error {
+	const few = 8
+	accounts, payments := make([][]byte, r.banks), make([][]byte, r.banks)
+	pay := func(from, account, to int) {
+		for _, bank := range []int{from, to} {
+			payments[bank] = fmt.Appendf(payments[bank], "a%05d,%s,a%05d,%s,100\n",
+				account, names[from], account%few, names[to])
+		}
+	}
+	for account := range r.accounts {
+		accounts[0] = fmt.Appendf(accounts[0], "a%05d,%.9f\n", account, r.initialScore(account))
+		pay(0, account, 1+account%2)
+		if account%10 == 0 {
+			pay(0, account, 2)
+		}
+	}
+	for bank := 1; bank < r.banks; bank++ {
+		for account := range few {
+			accounts[bank] = fmt.Appendf(accounts[bank], "a%05d,0.%d%d\n", account, bank, account)
+			pay(bank, account, 1+bank%(r.banks-1))
+		}
+	}
+	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	for bank, name := range names {
+		l, err := ledger.Read(propagate.Rules(r.manifest), name, names,
+			ledger.File{Data: append([]byte("id,risk_score\n"), accounts[bank]...)},
+			ledger.File{Data: append([]byte(header), payments[bank]...)})
+		if err != nil {
+			return err
+		}
+		r.ledgers = append(r.ledgers, l)
+	}
+	return nil
+}
+
+// play records a session and returns each bank's final round. start returns a bank's first round
+// and the digest of its input.
+func (r *recording) play(session party.Session, ids []*party.Identity,
+	start func(bank int) (party.Round, [32]byte, error)) (ends []party.Round, err error) {
+	var machines []*party.Machine
+	for bank, id := range ids {
+		first, input, err := start(bank)
+		if err != nil {
+			return nil, err
+		}
+		m, err := party.NewMachine(session, id, input, recordRound(first, bank, &r.turns))
+		if err != nil {
+			return nil, err
+		}
+		machines = append(machines, m)
+	}
+	err = partytest.Run(r.log, machines...)
+	for _, m := range machines {
+		ends = append(ends, m.Round())
+	}
+	return ends, err
+}
+
+// turnOf returns a bank's last turn in a round with the given name.
+func (r *recording) turnOf(bank int, name string) *turn {
+	for _, u := range slices.Backward(r.turns) {
+		if u.bank == bank && u.plan.Name == name {
+			return u
+		}
+	}
+	panic(fmt.Sprintf("bank %d has no turn in %s", bank, name))
+}
+
+// recoverKeyShares computes r.shares from the banks' messages (PROTOCOL.md, section 2.12).
+func (r *recording) recoverKeyShares() {
+	var sums, published []*big.Int
+	for bank := range r.banks {
+		sum := new(big.Int)
+		for dealer := range 2*r.threshold + 1 {
+			u := r.turnOf(dealer, "product.2")
+			sum.Add(sum, u.signedNumbers(u.sent, bank)[0])
+		}
+		sums = append(sums, sum)
+		published = append(published, new(big.Int).Mod(sum, r.key.N))
+	}
+	d := paillier.Derivation{Parties: r.banks, Threshold: r.threshold, Kappa: r.key.Kappa, N: r.key.N}
+	for bank, sum := range sums {
+		r.shares = append(r.shares, d.KeyShare(bank+1, sum, published))
+	}
+}
+
+// signedNumbers is like numbers, but for signed integers (PROTOCOL.md, section 2.8).
+func (u *turn) signedNumbers(sent mailing, to int) []*big.Int {
+	numbers := u.numbers(sent, to)
+	for _, x := range numbers {
+		x.Sub(x, powerOfTwo(8*u.width(to)-1))
+	}
+	return numbers
+}
+
+func powerOfTwo(bits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(bits)) }
+
+// decrypt returns the plaintexts of ciphertexts, using t+1 key shares.
+func (r *recording) decrypt(ciphertexts []*big.Int) []*big.Int {
+	v := r.key.Ring().Vector(ciphertexts)
+	var points []int
+	var partials []*modular.Vector
+	for bank, share := range r.shares[:r.threshold+1] {
+		points = append(points, bank+1)
+		partials = append(partials, r.key.PartialDecrypt(share, r.key.Residues(v)))
+	}
+	plaintexts, err := r.key.Decrypt(v, points, partials)
+	if err != nil {
+		panic(err)
+	}
+	return plaintexts
+}
+
+// ciphertexts returns the ciphertexts that u re-randomizes, in the order of their recipients. A
+// score that goes to several banks is listed once.
+func (r *recording) ciphertexts(u *turn, sent mailing) (all []*big.Int) {
+	switch u.kind() {
+	case "scores":
+		listed := make(map[string]bool)
+		for to := range r.banks {
+			for _, c := range u.numbers(sent, to) {
+				if to != u.bank && !listed[string(c.Bytes())] {
+					listed[string(c.Bytes())] = true
+					all = append(all, c)
+				}
+			}
+		}
+	case "final":
+		all = u.numbers(sent, u.bank)
+	case "mask":
+		residues := u.numbers(sent, party.Everybody)
+		for j := 1; j <= r.threshold; j++ {
+			for _, c := range u.numbers(sent, (u.bank+r.banks-j)%r.banks) {
+				c.Mul(c, r.key.N)
+				all = append(all, c.Add(c, residues[len(all)]))
+			}
+		}
+	}
+	return all
+}
