@@ -262,7 +262,6 @@ func TestPartIsWrittenLate(t *testing.T) {
 // TestVotesForChangingSets has erin vote to omit dave, and then charlie instead. An honest member's
 // list of absentees can only shrink, so the others must blame her and continue.
 func TestVotesForChangingSets(t *testing.T) {
-	const covers = "party Machine.checkVote 4"
 	w := newBallot(t)
 	readers := w.readers(t, 0, 1, 2, 3, -1)
 	erin := w.reader(t, 4)
@@ -277,7 +276,7 @@ func TestVotesForChangingSets(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w.check(t, covers, "it votes against 1 members, and has voted against 1 before", readers...)
+	w.check(t, "changing votes", "it votes against 1 members, and has voted against 1 before", readers...)
 }
 
 // TestHeldResult stops everyone but alice after they send their heads. Alice cannot complete the

@@ -111,31 +111,31 @@ func privateCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 	unit, field := (form.M.BitLen()+7)/8, form.FieldWidth()
 	only := func(victim, want string) outcome { return outcome{culprit: "bob", victim: victim, want: want} }
 	return []cheat{
-		{"sieve: share of the modulus M", "keygen sieve.Verify 1",
+		{"sieve: share of the modulus M",
 			by("bob", altering("sieve", 0, setFirst(unit, form.M))), only("alice", "integer 0 is out of range")},
-		{"sieve: one share short", "party Machine.count 2", by("bob", altering("sieve", 2, shorter(unit))),
+		{"sieve: one share short", by("bob", altering("sieve", 2, shorter(unit))),
 			only("charlie", "63 elements, 64 to 64 are due")},
-		{"sieve: one share long", "party Machine.count 2", by("bob", altering("sieve", 2, longer(unit))),
+		{"sieve: one share long", by("bob", altering("sieve", 2, longer(unit))),
 			only("charlie", "65 elements, 64 to 64 are due")},
-		{"candidates: share of the field's order", "keygen candidates.Verify 1",
+		{"candidates: share of the field's order",
 			by("bob", altering("candidates", 2, setFirst(field, form.Field))), only("charlie", "integer 0 is out of range")},
-		{"moduli: the next batch's share of the modulus M", "keygen sieve.Verify 1",
+		{"moduli: the next batch's share of the modulus M",
 			by("bob", altering("moduli", 2, setFirst(unit, form.M))), only("charlie", "integer 0 is out of range")},
-		{"moduli: the next batch one share short", "party Machine.count 2",
+		{"moduli: the next batch one share short",
 			by("bob", altering("moduli", 0, shorter(unit))), only("alice", "63 elements, 64 to 64 are due")},
-		{"biprime: the next batch's share of the field's order", "keygen candidates.Verify 1",
+		{"biprime: the next batch's share of the field's order",
 			by("bob", altering("biprime", 0, setFirst(field, form.Field))), only("alice", "integer 0 is out of range")},
-		{"share: above the bound", "keygen share.Verify 1", by("bob", altering("share", 0, fill(0xff))),
+		{"share: above the bound", by("bob", altering("share", 0, fill(0xff))),
 			only("alice", "integer 0 is out of range")},
-		{"share: below the bound", "keygen share.Verify 1", by("bob", altering("share", 0, fill(0))),
+		{"share: below the bound", by("bob", altering("share", 0, fill(0))),
 			only("alice", "integer 0 is out of range")},
-		{"rescale: above the bound", "keygen rescale.Verify 1", by("bob", altering("rescale", 0, fill(0xff))),
+		{"rescale: above the bound", by("bob", altering("rescale", 0, fill(0xff))),
 			only("alice", "integer 0 is out of range")},
-		{"product.2: above the bound", "keygen product.Verify 1", by("bob", altering("product.2", 2, fill(0xff))),
+		{"product.2: above the bound", by("bob", altering("product.2", 2, fill(0xff))),
 			only("charlie", "integer 0 is out of range")},
-		{"product: above the bound", "keygen product.Verify 1", by("bob", altering("product", 2, fill(0xff))),
+		{"product: above the bound", by("bob", altering("product", 2, fill(0xff))),
 			only("charlie", "integer 0 is out of range")},
-		{"product: below the bound", "keygen product.Verify 1", by("bob", altering("product", 2, fill(0))),
+		{"product: below the bound", by("bob", altering("product", 2, fill(0))),
 			only("charlie", "integer 0 is out of range")},
 	}
 }
@@ -176,40 +176,40 @@ func publicCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 	key := q.keys(t, replaytest.NewLog(t, q.roster))[0].Key
 	wrong := mapFirst(n, func(x *big.Int) *big.Int { return x.Mod(x.Lsh(x, 1), key.N) })
 	return []cheat{
-		{"agree: no manifest", "keygen agree.Verify 1", broadcast("agree", fill(0xc1)), named("not a msgpack array")},
-		{"agree: a byte behind the manifest", "keygen agree.Verify 1", broadcast("agree", longer(1)),
+		{"agree: no manifest", broadcast("agree", fill(0xc1)), named("not a msgpack array")},
+		{"agree: a byte behind the manifest", broadcast("agree", longer(1)),
 			named("1 bytes after the end of the document")},
-		{"agree: another manifest", "keygen agree.Verify 2",
+		{"agree: another manifest",
 			broadcast("agree", func(data []byte) []byte { return append(data[:32:32], schema.Encode(other)...) }),
 			outcome{want: "kappa is 80 here and 81 at bob", is: schema.ErrDisagree}},
-		{"agree: a message too long", "party Machine.count 2",
+		{"agree: a message too long",
 			broadcast("agree", func([]byte) []byte { return make([]byte, 1057) }), named("1057 elements, 1 to 1056 are due")},
-		{"moduli: the field's order", "keygen moduli.Verify 1", broadcast("moduli", setFirst(field, form.Field)),
+		{"moduli: the field's order", broadcast("moduli", setFirst(field, form.Field)),
 			named("integer 0 is out of range")},
-		{"moduli: one short", "party Machine.count 2", broadcast("moduli", shorter(field)),
+		{"moduli: one short", broadcast("moduli", shorter(field)),
 			named("elements, 32 to 32 are due")},
-		{"moduli: nothing", "party Machine.checkRefs 1", broadcast("moduli", omitMessage),
+		{"moduli: nothing", broadcast("moduli", omitMessage),
 			named("0 parts for all, 1 to 1 are due")},
-		{"moduli: N of another residue", "keygen moduli.open 2",
+		{"moduli: N of another residue",
 			broadcast("moduli", mapFirst(field, shifted(form, 3, big.NewInt(1)))), unknown(unknownCulprit)},
-		{"moduli: N of another size", "keygen moduli.open 2",
+		{"moduli: N of another size",
 			broadcast("moduli", mapFirst(field, shifted(form, 3, new(big.Int).Neg(large)))), unknown("bits instead of 256")},
-		{"biprime: wrong values in every attempt", "keygen search.Next 3", broadcast("biprime", mapAll(n, func(*big.Int) *big.Int { return big.NewInt(1) })),
-			unknown(unknownCulprit)},
-		{"biprime: v beyond every N", "keygen biprimality.values 1", broadcast("biprime", fill(0xff)),
+		{"biprime: wrong values in every attempt",
+			broadcast("biprime", mapAll(n, func(*big.Int) *big.Int { return big.NewInt(1) })), unknown(unknownCulprit)},
+		{"biprime: v beyond every N", broadcast("biprime", fill(0xff)),
 			named("value for candidate 0 is not below its modulus")},
-		{"biprime: v is 0", "keygen biprimality.checkUnits 1", broadcast("biprime", setFirst(n, new(big.Int))),
+		{"biprime: v is 0", broadcast("biprime", setFirst(n, new(big.Int))),
 			named("value for candidate 0 is not a unit")},
-		{"confirm: v is 0", "keygen biprimality.checkUnits 1", broadcast("confirm", fill(0)),
+		{"confirm: v is 0", broadcast("confirm", fill(0)),
 			named("value for candidate 0 is not a unit")},
-		{"confirm: v beyond N", "keygen biprimality.Verify 1", broadcast("confirm", fill(0xff)),
+		{"confirm: v beyond N", broadcast("confirm", fill(0xff)),
 			named("value for candidate 0 is not below its modulus")},
-		{"theta: N", "keygen theta.Verify 1", broadcast("theta", setFirst(n, key.N)), named("integer 0 is out of range")},
-		{"theta: off by one", "keygen theta.Next 2", broadcast("theta", mapFirst(n, plus(1))), unknown(unknownCulprit)},
-		{"theta.2: off by one", "keygen theta.Next 2", broadcast("theta.2", mapFirst(n, plus(1))), unknown(unknownCulprit)},
-		{"prove: 0", "keygen prove.Verify 1", broadcast("prove", fill(0)), named("not a unit modulo N")},
-		{"prove: N", "keygen prove.Verify 1", broadcast("prove", setFirst(n, key.N)), named("not a unit modulo N")},
-		{"prove: with another share", "keygen prove.Next 2", broadcast("prove", wrong), unknown(unknownCulprit)},
+		{"theta: N", broadcast("theta", setFirst(n, key.N)), named("integer 0 is out of range")},
+		{"theta: off by one", broadcast("theta", mapFirst(n, plus(1))), unknown(unknownCulprit)},
+		{"theta.2: off by one", broadcast("theta.2", mapFirst(n, plus(1))), unknown(unknownCulprit)},
+		{"prove: 0", broadcast("prove", fill(0)), named("not a unit modulo N")},
+		{"prove: N", broadcast("prove", setFirst(n, key.N)), named("not a unit modulo N")},
+		{"prove: with another share", broadcast("prove", wrong), unknown(unknownCulprit)},
 	}
 }
 
@@ -219,7 +219,7 @@ func TestCheatsOfFour(t *testing.T) {
 	long.NoRace(t)
 	q := newConsortium(t, 4, 1)
 	form := newForm(t, q)
-	q.run(t, cheat{"moduli: shares that do not fit", "keygen moduli.open 1",
+	q.run(t, cheat{"moduli: shares that do not fit",
 		by("dave", altering("moduli", party.Everybody,
 			mapFirst(form.FieldWidth(), func(x *big.Int) *big.Int { return x.Xor(x, big.NewInt(1)) }))),
 		outcome{want: "the shares of modulus 0 are inconsistent"}})
@@ -231,11 +231,11 @@ func TestCheatsOfFive(t *testing.T) {
 	long.NoRace(t)
 	q := newConsortium(t, 5, 2)
 	form := newForm(t, q)
-	q.run(t, cheat{"sieve-reduce: share of the modulus M", "keygen reduce.Verify 1",
+	q.run(t, cheat{"sieve-reduce: share of the modulus M",
 		by("bob", altering("sieve-reduce", 4, setFirst((form.M.BitLen()+7)/8, form.M))),
 		outcome{culprit: "bob", victim: "erin", want: "integer 0 is out of range"}})
 	wrong := mapFirst(32, func(x *big.Int) *big.Int { return x.Rsh(x, 1) })
-	q.run(t, cheat{"prove: two of five", "keygen prove.Next 2",
+	q.run(t, cheat{"prove: two of five",
 		map[string]alteration{"alice": altering("prove", party.Everybody, wrong), "bob": altering("prove", party.Everybody, wrong)},
 		outcome{want: unknownCulprit}})
 }
@@ -259,7 +259,7 @@ func TestNegatedVerificationKey(t *testing.T) {
 func TestCheatWithTheLastValue(t *testing.T) {
 	q := newConsortium(t, 3, 1)
 	for _, name := range q.roster.Names() {
-		q.run(t, cheat{"confirm: the last v is 0, by " + name, "keygen biprimality.checkUnits 1",
+		q.run(t, cheat{"confirm: the last v is 0, by " + name,
 			by(name, altering("confirm", party.Everybody, func(data []byte) []byte {
 				return append(append([]byte{}, data[:len(data)-32]...), make([]byte, 32)...)
 			})), outcome{culprit: name, want: "is not a unit"}})
@@ -277,7 +277,7 @@ func TestCheatSharesAFactor(t *testing.T) {
 		t.Fatal(err)
 	}
 	at, factor := smallFactor(t, log, form, q.roster)
-	q.run(t, cheat{"biprime: v shares a factor with N", "keygen biprimality.checkUnits 1",
+	q.run(t, cheat{"biprime: v shares a factor with N",
 		by("bob", altering("biprime", party.Everybody, func(data []byte) []byte {
 			return append(append([]byte{}, data[:at*32]...), setFirst(32, factor)(data[at*32:])...)
 		})), outcome{culprit: "bob", want: fmt.Sprintf("value for candidate %d is not a unit", at)}})

@@ -93,7 +93,7 @@ func TestCheatsOfPropagate(t *testing.T) {
 		b.run(t, c)
 	}
 	b.manifest.FailOnMismatch = true
-	b.run(t, cheat{"agree: tags of other transactions", "propagate agreed.checkPolicies 1",
+	b.run(t, cheat{"agree: tags of other transactions",
 		by("bob", altering("agree", 0, func(tags []byte) []byte {
 			return append(slices.Clone(tags[:64]), bytes.Repeat([]byte{0xff}, 32)...)
 		})),
@@ -117,25 +117,25 @@ func cheatsOfAgree(b *banks) []cheat {
 	tags := func(change func([]byte) []byte) map[string]alteration { return by("bob", altering("agree", 0, change)) }
 	const disorder = "its tags are not in ascending order"
 	return []cheat{
-		{"agree: no announcement", "propagate agree.Verify 2",
+		{"agree: no announcement",
 			by("bob", altering("agree", party.Everybody, fill(0xc1))), named("not a msgpack array")},
-		{"agree: another manifest", "propagate agree.Verify 3",
+		{"agree: another manifest",
 			announce(func(a *schema.Announcement) { a.Manifest.ScoreBits++ }),
 			outcome{want: "score_bits is 32 here and 33 at bob", is: schema.ErrDisagree}},
-		{"agree: too many accounts", "propagate agree.Verify 4",
+		{"agree: too many accounts",
 			announce(func(a *schema.Announcement) { a.Accounts = 9 }), named("it announces 9 accounts, 8 are allowed")},
-		{"agree: tags in another order", "propagate setup.checkTags 1",
+		{"agree: tags in another order",
 			tags(func(data []byte) []byte { return slices.Concat(data[32:64], data[:32], data[64:]) }), only(disorder)},
-		{"agree: a tag twice", "propagate setup.checkTags 1",
+		{"agree: a tag twice",
 			tags(func(data []byte) []byte { return slices.Concat(data[:32], data) }), only(disorder)},
-		{"agree: a tag twice, with different amounts", "propagate setup.checkTags 1",
+		{"agree: a tag twice, with different amounts",
 			tags(func(data []byte) []byte { return slices.Concat(data[:16], bytes.Repeat([]byte{1}, 16), data) }), only(disorder)},
-		{"agree: a transaction is left out, and there is no rule", "propagate setup.checkTags 2",
+		{"agree: a transaction is left out, and there is no rule",
 			tags(func(data []byte) []byte { return slices.Concat(data[:16], make([]byte, 16), data[32:]) }),
 			only("it leaves out a transaction, and no rule of the session does")},
-		{"agree: too many tags", "party Machine.count 2",
+		{"agree: too many tags",
 			tags(func(data []byte) []byte { return slices.Concat(data, data) }), only("6 elements, 0 to 5 are due")},
-		{"agree: no announcement at all", "party Machine.checkRefs 1",
+		{"agree: no announcement at all",
 			by("bob", altering("agree", party.Everybody, omitMessage)), named("0 parts for all, 1 to 1 are due")},
 	}
 }
@@ -147,32 +147,30 @@ func malformedElements(b *banks) []cheat {
 	square := new(big.Int).Mul(n, n)
 	var rows []cheat
 	for _, round := range []struct {
-		name, unit, below, long string
-		to                      int
-		victim                  string
-		width, count            int
-		modulus                 *big.Int
+		name         string
+		to           int
+		victim       string
+		width, count int
+		modulus      *big.Int
 	}{
-		{"scores.0.0", "propagate sourceCollector.checkedSources 1", "propagate sourceCollector.Add 1", "party Machine.store 2",
-			0, "alice", 64, 2, square},
-		{"final", "propagate final.Verify 2", "propagate final.Verify 2", "party Machine.count 2",
-			party.Everybody, "", 32, 1, n},
+		{"scores.0.0", 0, "alice", 64, 2, square},
+		{"final", party.Everybody, "", 32, 1, n},
 	} {
-		add := func(what, covers string, change func([]byte) []byte, want string) {
-			rows = append(rows, cheat{round.name + ": " + what, covers, by("bob", altering(round.name, round.to, change)),
+		add := func(what string, change func([]byte) []byte, want string) {
+			rows = append(rows, cheat{round.name + ": " + what, by("bob", altering(round.name, round.to, change)),
 				outcome{culprit: "bob", victim: round.victim, want: want}})
 		}
 		const notUnit, tooLarge = "element 0: value shares a factor with the modulus",
 			"element 0: value is not below the modulus"
-		add("0", round.unit, setFirst(round.width, new(big.Int)), notUnit)
-		add("the modulus", round.below, setFirst(round.width, round.modulus), tooLarge)
-		add("all ones", round.below, fill(0xff), tooLarge)
+		add("0", setFirst(round.width, new(big.Int)), notUnit)
+		add("the modulus", setFirst(round.width, round.modulus), tooLarge)
+		add("all ones", fill(0xff), tooLarge)
 		due := fmt.Sprintf("%d to %d are due", round.count, round.count)
-		add("one long", round.long, longer(round.width), fmt.Sprintf("%d elements, %s", round.count+1, due))
+		add("one long", longer(round.width), fmt.Sprintf("%d elements, %s", round.count+1, due))
 		if round.count > 1 {
-			add("one short", "party Machine.count 2", shorter(round.width), fmt.Sprintf("%d elements, %s", round.count-1, due))
+			add("one short", shorter(round.width), fmt.Sprintf("%d elements, %s", round.count-1, due))
 		}
-		add("nothing", "party Machine.checkRefs 1", omitMessage, "0 parts for")
+		add("nothing", omitMessage, "0 parts for")
 	}
 	return rows
 }
@@ -183,7 +181,7 @@ func cheatsOnScores(b *banks) []cheat {
 	const told, rows = "its scores cannot be opened", "the encrypted scores are invalid for the accounts in rows 1 to 2: invalid decryption: packed score "
 	two := big.NewInt(2) // a unit, hence a valid ciphertext of some unknown plaintext
 	return []cheat{
-		{"scores: beyond 1", "propagate agreed.scoresOf 1", by("bob", altering("scores.0.0", 0, func(data []byte) []byte {
+		{"scores: beyond 1", by("bob", altering("scores.0.0", 0, func(data []byte) []byte {
 			return slices.Concat(setFirst(64, two)(data[:64]), setFirst(64, two)(data[64:]))
 		})), outcome{victim: "alice", want: rows, abortReason: told}},
 	}
@@ -193,24 +191,25 @@ func cheatsOnScores(b *banks) []cheat {
 // the sender and decrypt their scores without it.
 func cheatsOnOpening(b *banks) []cheat {
 	n := b.keys[0].Key.N
-	row := func(what, covers string, change func([]byte) []byte, want string) cheat {
-		return cheat{"open: " + what, covers, by("bob", altering("open", party.Everybody, change)), outcome{culprit: "bob", want: want}}
+	row := func(what string, change func([]byte) []byte, want string) cheat {
+		return cheat{"open: " + what, by("bob", altering("open", party.Everybody, change)),
+			outcome{culprit: "bob", want: want}}
 	}
 	const notUnit, tooLarge = "element 0: value shares a factor with the modulus", "element 0: value is not below the modulus"
 	const wrong = "were not made with the party's share of the key"
 	negated := func(x *big.Int) *big.Int { return x.Sub(n, x) }
 	return []cheat{
-		row("0", "propagate open.Verify 2", setFirst(32, new(big.Int)), notUnit),
-		row("N", "propagate open.Verify 2", setFirst(32, n), tooLarge),
-		row("a wrong partial decryption", "propagate open.Verify 4",
+		row("0", setFirst(32, new(big.Int)), notUnit),
+		row("N", setFirst(32, n), tooLarge),
+		row("a wrong partial decryption",
 			mapFirst(32, func(x *big.Int) *big.Int { return x.Mod(x.Lsh(x, 1), n) }), wrong),
-		row("a negated one with the old proof", "propagate open.Verify 4", mapFirst(32, negated), wrong),
-		row("something behind the proof", "propagate open.Verify 3", func(data []byte) []byte {
+		row("a negated one with the old proof", mapFirst(32, negated), wrong),
+		row("something behind the proof", func(data []byte) []byte {
 			changed := slices.Clone(data)
 			changed[len(changed)-1] ^= 1
 			return changed
 		}, "there is something behind its proof"),
-		row("one short", "party Machine.count 2", shorter(32), "elements, 6 to 6 are due"),
-		row("nothing", "party Machine.checkRefs 1", omitMessage, "0 parts for all, 1 to 1 are due"),
+		row("one short", shorter(32), "elements, 6 to 6 are due"),
+		row("nothing", omitMessage, "0 parts for all, 1 to 1 are due"),
 	}
 }

@@ -28,43 +28,43 @@ func TestCheatsWithQuorum(t *testing.T) {
 	}
 	all := partytest.Vote{Before: 1}
 	for _, c := range []struct {
-		name, covers string
-		vote         partytest.Vote
-		senders      []int
-		round        int
-		head         func(w *world) schema.Head
-		want         string
-		is           error // expected sentinel error; nil means bob must be blamed
+		name    string
+		vote    partytest.Vote
+		senders []int
+		round   int
+		head    func(w *world) schema.Head
+		want    string
+		is      error // expected sentinel error; nil means bob must be blamed
 	}{
-		{"votes without the others", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{1}, 1, vote(),
+		{"votes without the others", partytest.Vote{}, []int{1}, 1, vote(),
 			"in round 1 a head of bob is there, while here round 0 lacks [alice charlie]", party.ErrSplit},
-		{"votes before it has sent its head", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{0, 2}, 1, vote(),
+		{"votes before it has sent its head", partytest.Vote{}, []int{0, 2}, 1, vote(),
 			"in round 1 a head of bob is there, while here round 0 is not complete", party.ErrSplit},
-		{"votes a second time first", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{0, 1}, 2, vote("charlie"),
+		{"votes a second time first", partytest.Vote{}, []int{0, 1}, 2, vote("charlie"),
 			"in round 2 a head of bob is there, while here round 0 is not complete", party.ErrSplit},
-		{"votes with another transcript", "party Machine.errOtherTranscript 3", partytest.Vote{}, []int{0, 1}, 1, other,
+		{"votes with another transcript", partytest.Vote{}, []int{0, 1}, 1, other,
 			"in round 0 (vote) bob signs the transcript 000000000000", party.ErrSplit},
-		{"votes in place of its head", "party Machine.checkVote 1", partytest.Vote{}, []int{0, 2}, 0, vote(),
+		{"votes in place of its head", partytest.Vote{}, []int{0, 2}, 0, vote(),
 			"it votes in place of its head", nil},
-		{"votes against all others", "party Machine.checkVote 3", partytest.Vote{}, []int{0, 1}, 1,
+		{"votes against all others", partytest.Vote{}, []int{0, 1}, 1,
 			vote("alice", "charlie"), "it votes against 2 members", nil},
-		{"goes on before the round is closed", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{0, 1}, 4, head,
+		{"goes on before the round is closed", partytest.Vote{}, []int{0, 1}, 4, head,
 			"in round 4 a head of bob is there, while here round 0 is not complete", party.ErrSplit},
-		{"sends a second head", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{0, 1}, 1, head,
+		{"sends a second head", partytest.Vote{}, []int{0, 1}, 1, head,
 			"in round 1 a head of bob is there, while here round 0 is not complete", party.ErrSplit},
-		{"sends a head without its part", "party Machine.checkRefs 1", partytest.Vote{}, []int{0}, 0, head,
+		{"sends a head without its part", partytest.Vote{}, []int{0}, 0, head,
 			"0 parts for all, 1 to 1 are due", nil},
-		{"begins with the second page", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{0}, 0, page(1, 1),
+		{"begins with the second page", partytest.Vote{}, []int{0}, 0, page(1, 1),
 			"in round 0 a head of bob is there, while here the page before it is missing", party.ErrSplit},
-		{"signs a page of the next round", "party Machine.errOutOfOrder 2", partytest.Vote{}, []int{0}, 4, page(0, 1),
+		{"signs a page of the next round", partytest.Vote{}, []int{0}, 4, page(0, 1),
 			"in round 4 a head of bob is there, while here round 0 is not complete", party.ErrSplit},
-		{"lists too many parts on a page", "party Machine.checkRefs 1", partytest.Vote{}, []int{0}, 0, page(0, 2),
+		{"lists too many parts on a page", partytest.Vote{}, []int{0}, 0, page(0, 2),
 			"2 parts for all, 1 to 1 are due", nil},
-		{"signs a wrong page in a round that needs all", "party Machine.checkRefs 1", all, []int{0}, 0, page(0, 2),
+		{"signs a wrong page in a round that needs all", all, []int{0}, 0, page(0, 2),
 			"2 parts for all, 1 to 1 are due", nil},
-		{"votes in a round that needs all", "party Machine.errOutOfOrder 2", all, []int{0, 1}, 1, vote(),
+		{"votes in a round that needs all", all, []int{0, 1}, 1, vote(),
 			"in round 1 a head of bob is there, while here round 0 is not complete", party.ErrSplit},
-		{"votes in place of its head in a round that needs all", "party Machine.checkVote 1", all, []int{0, 2}, 0, vote(),
+		{"votes in place of its head in a round that needs all", all, []int{0, 2}, 0, vote(),
 			"it votes in place of its head", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

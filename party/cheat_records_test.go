@@ -117,7 +117,7 @@ func (s *outgoing) send() { s.put(s.slot, partytest.SignHead(s.slot, s.head)) }
 
 // recordCheat is a test case in which bob writes an invalid part, page or head.
 type recordCheat struct {
-	name, covers  string
+	name          string
 	beforeSealing func(*outgoing)
 	beforeSigning func(*outgoing)
 	outcome
@@ -140,7 +140,7 @@ func TestCheatsWithRecords(t *testing.T) {
 			first := echo{rounds: 2, count: 1}
 			bob := w.machine(t, -1, 0, first) // an auditor stands in for bob, whose records are already written
 			machines := []*party.Machine{w.machine(t, 0, 0, first), bob, w.machine(t, 2, 0, first), w.machine(t, -1, 0, first)}
-			row := cheat{f.name, f.covers, by("bob", nil), f.outcome}
+			row := cheat{f.name, by("bob", nil), f.outcome}
 			row.check(t, w.roster.Names(), runToEnd(t, w.log, machines, row.cheats(w.roster.Names())))
 		})
 	}
@@ -157,37 +157,37 @@ func wrongBoxes() []recordCheat {
 	}
 	const shut = "seal: box does not open"
 	return []recordCheat{
-		{"part sealed for charlie", "party Machine.openPart 1",
+		{"part sealed for charlie",
 			boxed(func(s *outgoing, plain []byte, slot schema.Slot) []byte {
 				return s.box("charlie", plain, slot, s.head.Transcript)
 			}), nil, only(shut)},
-		{"part sealed for another slot", "party Machine.openPart 1",
+		{"part sealed for another slot",
 			boxed(func(s *outgoing, plain []byte, slot schema.Slot) []byte {
 				slot.Part++
 				return s.box("alice", plain, slot, s.head.Transcript)
 			}), nil, only(shut)},
-		{"part sealed after another transcript", "party Machine.openPart 1",
+		{"part sealed after another transcript",
 			boxed(func(s *outgoing, plain []byte, slot schema.Slot) []byte {
 				return s.box("alice", plain, slot, [32]byte{})
 			}), nil, only(shut)},
-		{"part not sealed", "party Machine.openPart 1",
+		{"part not sealed",
 			boxed(func(_ *outgoing, plain []byte, _ schema.Slot) []byte { return plain }), nil, only(shut)},
-		{"garbage for a part", "party Machine.openPart 1",
+		{"garbage for a part",
 			boxed(func(*outgoing, []byte, schema.Slot) []byte { return []byte{0xc1} }), nil, only(shut)},
-		{"garbage in a box", "party Machine.applyPart 3",
+		{"garbage in a box",
 			func(s *outgoing) { s.to("alice").plain = []byte("\xc6\xff\xff\xff\xff") }, nil, only("not a msgpack array")},
-		{"an empty box", "party Machine.applyPart 3", func(s *outgoing) { s.to("alice").plain = nil }, nil,
+		{"an empty box", func(s *outgoing) { s.to("alice").plain = nil }, nil,
 			only("not a msgpack array")},
-		{"garbage for all", "party Machine.applyPart 3",
+		{"garbage for all",
 			func(s *outgoing) { s.to(schema.All).plain = []byte("\xdd\xff\xff\xff\xff") }, nil,
 			outcome{culprit: "bob", want: "array of 4294967295 elements in 0 bytes"}},
-		{"digest of another part", "party Machine.applyPart 2", nil,
+		{"digest of another part", nil,
 			func(s *outgoing) { s.head.Parts[1].Digest = s.head.Parts[0].Digest },
 			outcome{want: "part differs from the digest that its sender signed", is: schema.ErrUntrusted}},
-		{"digest of alice's part is charlie's", "party Machine.applyPart 2", nil,
+		{"digest of alice's part is charlie's", nil,
 			func(s *outgoing) { s.head.Parts[0].Digest = s.head.Parts[3].Digest },
 			outcome{victim: "alice", want: "part differs from the digest that its sender signed"}},
-		{"size of a part", "party Machine.applyPart 2", nil, func(s *outgoing) { s.head.Parts[1].Size++ },
+		{"size of a part", nil, func(s *outgoing) { s.head.Parts[1].Size++ },
 			outcome{want: "part differs from the digest that its sender signed", is: schema.ErrUntrusted}},
 	}
 }
@@ -197,23 +197,24 @@ func wrongBodies() []recordCheat {
 	var rows []recordCheat
 	for _, to := range []string{"alice", schema.All} {
 		v := outcome{culprit: "bob", victim: strings.TrimSuffix(to, schema.All)}
-		add := func(what, covers string, change func(*schema.PartBody), want string) {
+		add := func(what string, change func(*schema.PartBody), want string) {
 			v.want = want
-			rows = append(rows, recordCheat{what + " for " + to, covers, func(s *outgoing) { s.to(to).editBody(change) }, nil, v})
+			edit := func(s *outgoing) { s.to(to).editBody(change) }
+			rows = append(rows, recordCheat{what + " for " + to, edit, nil, v})
 		}
-		add("width 8", "schema PartBody.Count 1", func(b *schema.PartBody) { b.Width = 8 }, "elements of 8 bytes instead of 4")
-		add("width 0", "schema PartBody.Count 1", func(b *schema.PartBody) { b.Width = 0 }, "elements of 0 bytes instead of 4")
-		add("width beyond int32", "schema PartBody.Count 1", func(b *schema.PartBody) { b.Width = 1<<32 - 4 },
+		add("width 8", func(b *schema.PartBody) { b.Width = 8 }, "elements of 8 bytes instead of 4")
+		add("width 0", func(b *schema.PartBody) { b.Width = 0 }, "elements of 0 bytes instead of 4")
+		add("width beyond int32", func(b *schema.PartBody) { b.Width = 1<<32 - 4 },
 			"elements of 4294967292 bytes instead of 4")
-		add("no element", "schema PartBody.Count 2", func(b *schema.PartBody) { b.Data = nil },
+		add("no element", func(b *schema.PartBody) { b.Data = nil },
 			"part of 0 bytes is not a list of elements of 4 bytes")
-		add("half an element", "schema PartBody.Count 2", func(b *schema.PartBody) { b.Data = b.Data[:2] },
+		add("half an element", func(b *schema.PartBody) { b.Data = b.Data[:2] },
 			"part of 2 bytes is not a list of elements of 4 bytes")
-		add("first element 1", "schema PartBody.Follows 1", func(b *schema.PartBody) { b.First = 1 },
+		add("first element 1", func(b *schema.PartBody) { b.First = 1 },
 			"part starts at element 1 instead of 0")
-		add("first element 2^32-1", "schema PartBody.Follows 1", func(b *schema.PartBody) { b.First = 1<<32 - 1 },
+		add("first element 2^32-1", func(b *schema.PartBody) { b.First = 1<<32 - 1 },
 			"part starts at element 4294967295 instead of 0")
-		add("two elements", "party Machine.count 2", func(b *schema.PartBody) { b.Data = append(b.Data, 5, 6, 7, 8) },
+		add("two elements", func(b *schema.PartBody) { b.Data = append(b.Data, 5, 6, 7, 8) },
 			"2 elements, 1 to 1 are due")
 	}
 	return rows
@@ -241,20 +242,20 @@ func wrongHeads() []recordCheat {
 		}
 	}
 	return []recordCheat{
-		{"no part for all", "party Machine.checkRefs 1", without(schema.All), nil, named("0 parts for all, 1 to 1 are due")},
-		{"no part for bob himself", "party Machine.checkRefs 1", without("bob"), nil,
+		{"no part for all", without(schema.All), nil, named("0 parts for all, 1 to 1 are due")},
+		{"no part for bob himself", without("bob"), nil,
 			named("0 parts for bob, 1 to 1 are due")},
-		{"two parts for all", "party Machine.checkRefs 1", twice(schema.All), nil, named("2 parts for all, 1 to 1 are due")},
-		{"two parts for bob himself", "party Machine.checkRefs 1", twice("bob"), nil,
+		{"two parts for all", twice(schema.All), nil, named("2 parts for all, 1 to 1 are due")},
+		{"two parts for bob himself", twice("bob"), nil,
 			named("2 parts for bob, 1 to 1 are due")},
-		{"a head for a later round", "party Machine.errOutOfOrder 2", func(s *outgoing) { s.slot.Round = 1 }, nil,
+		{"a head for a later round", func(s *outgoing) { s.slot.Round = 1 }, nil,
 			outcome{want: "in round 1 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
-		{"a head for a much later round", "party Machine.errOutOfOrder 2",
+		{"a head for a much later round",
 			func(s *outgoing) { s.slot.Round = schema.MaxRound }, nil,
 			outcome{want: "in round 999999 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
-		{"an abort in a round that is not near", "party Machine.errOutOfOrder 2", abort(2, "alice"), nil,
+		{"an abort in a round that is not near", abort(2, "alice"), nil,
 			outcome{want: "in round 2 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
-		{"another roster", "party Machine.errOtherTranscript 2", func(s *outgoing) { s.head.Transcript[0] ^= 1 }, nil,
+		{"another roster", func(s *outgoing) { s.head.Transcript[0] ^= 1 }, nil,
 			outcome{want: "bob has another roster", is: schema.ErrDisagree}},
 	}
 }
@@ -265,44 +266,43 @@ func wrongHeads() []recordCheat {
 func wrongPages() []recordCheat {
 	named := func(want string) outcome { return outcome{culprit: "bob", want: want} }
 	gap := outcome{want: "in round 0 a head of bob is there, while here the page before it is missing", is: party.ErrSplit}
-	const order = "party Machine.errOutOfOrder 2"
 	return []recordCheat{
-		{"page 2 first", order, nil, func(s *outgoing) { s.page(2, 1, nil) }, gap},
-		{"page 3 after page 1", order, nil, func(s *outgoing) { s.page(1, 1, nil); s.page(3, 1, nil) }, gap},
-		{"a first page that follows another", order, nil,
+		{"page 2 first", nil, func(s *outgoing) { s.page(2, 1, nil) }, gap},
+		{"page 3 after page 1", nil, func(s *outgoing) { s.page(1, 1, nil); s.page(3, 1, nil) }, gap},
+		{"a first page that follows another", nil,
 			func(s *outgoing) { s.page(1, 1, func(page *schema.Head) { page.Before[0] = 1 }) }, gap},
-		{"a second page that follows another", order, nil,
+		{"a second page that follows another", nil,
 			func(s *outgoing) { s.page(1, 1, nil); s.page(2, 1, func(page *schema.Head) { page.Before[0] ^= 1 }) }, gap},
-		{"a head that follows another page", order, nil, func(s *outgoing) { s.page(1, 1, nil); s.head.Before[0] ^= 1 }, gap},
-		{"a head that follows an earlier page", order, nil, func(s *outgoing) {
+		{"a head that follows another page", nil, func(s *outgoing) { s.page(1, 1, nil); s.head.Before[0] ^= 1 }, gap},
+		{"a head that follows an earlier page", nil, func(s *outgoing) {
 			s.page(1, 1, nil)
 			first := s.head.Before
 			s.page(2, 1, nil)
 			s.head.Before = first
 		}, gap},
-		{"a head that follows no page", order, nil, func(s *outgoing) { s.page(1, 1, nil); s.head.Before = [32]byte{} }, gap},
-		{"a head that follows a page, where none is", order, nil, func(s *outgoing) { s.head.Before[0] = 1 }, gap},
-		{"a page for a later round", order, nil, func(s *outgoing) { s.slot.Round = 1; s.page(1, 1, nil) },
+		{"a head that follows no page", nil, func(s *outgoing) { s.page(1, 1, nil); s.head.Before = [32]byte{} }, gap},
+		{"a head that follows a page, where none is", nil, func(s *outgoing) { s.head.Before[0] = 1 }, gap},
+		{"a page for a later round", nil, func(s *outgoing) { s.slot.Round = 1; s.page(1, 1, nil) },
 			outcome{want: "in round 1 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
-		{"a page after another transcript", "party Machine.errOtherTranscript 2", nil,
+		{"a page after another transcript", nil,
 			func(s *outgoing) { s.page(1, 1, func(page *schema.Head) { page.Transcript[0] ^= 1 }) },
 			outcome{want: "bob has another roster", is: schema.ErrDisagree}},
-		{"a page that begins with part 1", "schema Head.Follows 1", nil,
+		{"a page that begins with part 1", nil,
 			func(s *outgoing) { s.page(1, 1, func(page *schema.Head) { page.First = 1 }) }, named("its list begins with part 1 for alice")},
-		{"a head that begins with part 1", "schema Head.Follows 1", nil, func(s *outgoing) { s.page(1, 1, nil); s.head.First = 1 },
+		{"a head that begins with part 1", nil, func(s *outgoing) { s.page(1, 1, nil); s.head.First = 1 },
 			named("its list begins with part 1 for all")},
-		{"a head without pages that begins with part 1", "schema Head.Follows 1", nil, func(s *outgoing) { s.head.First = 1 },
+		{"a head without pages that begins with part 1", nil, func(s *outgoing) { s.head.First = 1 },
 			named("its list begins with part 1 for alice")},
-		{"a page with later recipients than the next", "schema Head.Follows 1", nil,
+		{"a page with later recipients than the next", nil,
 			func(s *outgoing) { s.page(1, 2, func(page *schema.Head) { page.Parts = s.head.Parts[2:] }) }, named("its list begins with part 0 for bob")},
-		{"a page with two parts for all", "party Machine.checkRefs 1", nil, func(s *outgoing) {
+		{"a page with two parts for all", nil, func(s *outgoing) {
 			s.page(1, 2, func(page *schema.Head) { page.Parts = append(page.Parts[:2:2], page.Parts[1]) })
 		}, named("2 parts for all, 1 to 1 are due")},
-		{"a part for all on each of two pages", "party Machine.checkRefs 1", nil, func(s *outgoing) {
+		{"a part for all on each of two pages", nil, func(s *outgoing) {
 			s.page(1, 2, nil)
 			s.page(2, 0, func(page *schema.Head) { page.First, page.Parts = 1, []schema.Ref{{To: schema.All, Size: 1}} })
 		}, named("2 parts for all, 1 to 1 are due")},
-		{"pages and a head without the part for all", "party Machine.checkRefs 1", nil, func(s *outgoing) {
+		{"pages and a head without the part for all", nil, func(s *outgoing) {
 			s.page(1, 1, nil)
 			s.head.Parts = s.head.Parts[1:]
 		}, named("0 parts for all, 1 to 1 are due")},

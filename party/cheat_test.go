@@ -24,9 +24,8 @@ type outcome struct {
 
 // cheat is a test case in which members send invalid but correctly signed messages.
 type cheat struct {
-	name   string
-	covers string // label of the error return this case triggers; see errorsOf and TestEveryErrorHasARow
-	alter  map[string]alteration
+	name  string
+	alter map[string]alteration
 	outcome
 }
 
