@@ -204,8 +204,8 @@ func (w *Watermark) Advance(m *party.Machine) error {
 func (w *Watermark) errOtherHistory(m *party.Machine, stored, now position) error {
 	return rollbackError(fmt.Sprintf(
 		"%s already wrote in round %d, but the log now leads to a different round %d: "+
-			"the log was lost, rolled back or forked, and continuing could reveal the key; "+
-			"use a new session id (this session is recorded in %s)",
+			"the log was lost or rolled back, or shows two copies of this party different records, "+
+			"and continuing could reveal the key; use a new session id (this session is recorded in %s)",
 		m.Self(), stored.round, now.round, w.file.Path))
 }
 
