@@ -77,7 +77,7 @@ func (r *sealKeys) Next(in Inbox) (Round, error) { return &sealSecrets{r, in.Bro
 //
 // Encapsulation is the only use of system randomness in a round. Its output cannot be recomputed,
 // so a party first saves its secrets and ciphertexts in a message to itself. A restarted party, a
-// second instance or a replay recovers them from the log.
+// second instance or a replay recovers them from the log. A replay therefore cannot check them.
 type sealSecrets struct {
 	*sealKeys
 	keys [][]byte // encapsulation keys, by roster index
@@ -129,7 +129,7 @@ func (r *sealSecrets) Send(s *Secrets) iter.Seq2[Chunk, error] {
 }
 
 // Verify accepts any ciphertext, as ML-KEM does. An invalid one yields a mismatched key, so the
-// sender's later parts fail to decrypt.
+// sender's later parts fail to decrypt. The recipient blames the sender, but cannot prove it.
 func (r *sealSecrets) Verify(Message, []byte) error { return nil }
 
 func (r *sealSecrets) Next(Inbox) (Round, error) { return r.next, nil }

@@ -100,7 +100,7 @@ func TestChallengeHashesDigestAndCommitments(t *testing.T) {
 }
 
 // Errors in a batch cancel unless each value has a 128-bit weight of its own that depends on the
-// digest, also in later chunks (PROTOCOL.md, section 2.14).
+// digest, also in later chunks (party/PROTOCOL.md, section 2.14).
 func TestEveryValueOfABatchHasItsOwnWeight(t *testing.T) {
 	k, digest := hashingKey(), [32]byte{1, 31: 2}
 	const count = chunkLength + 2

@@ -38,7 +38,7 @@ const (
 func (r *candidates) Plan() party.Plan {
 	about := party.About{
 		Summary: searchSummary,
-		Purpose: "Each bank shares its pieces of a batch of candidate primes p and q, which nobody knows in full.",
+		Purpose: "Each bank shares its secret pieces of a batch of candidate primes p and q.",
 		Sealed:  "shares of candidate primes",
 		Own:     "its pieces of the candidate primes",
 	}

@@ -16,7 +16,7 @@ import (
 // trial division, using the primes above the sieve bound B1 and up to B2 (trial_to).
 //
 // The broadcast values are withheld until every party has committed to its own in a head. Otherwise
-// the last sender could choose its values so that it knows the factors of N.
+// the last sender could choose N freely. This does not stop a party that lies in earlier rounds.
 type moduli struct {
 	*setup
 	stats Stats // totals so far, including this batch; set by withStats

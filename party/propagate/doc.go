@@ -1,7 +1,6 @@
 // Package propagate propagates risk scores through the joint transaction network of several banks.
-// Each bank supplies its own accounts and transactions, and learns the final scores of its own
-// accounts, which are revealed to no other bank. Each iteration updates all accounts
-// simultaneously:
+// Each bank supplies its own accounts and transactions, and only it receives the final scores of
+// those accounts. Each iteration updates all accounts simultaneously:
 //
 //	new(a) = (1-δ)·old(a) + δ · Σ amount·old(source) / Σ amount       over a's income in the period
 //
@@ -38,6 +37,9 @@
 //
 // # What a bank learns
 //
+// This section assumes that all banks follow the protocol, with their true data. A bank that cheats
+// may learn any score that is sent to it.
+//
 // A bank learns its own final scores. For each peer, it learns which transactions both list, how
 // many only one lists, and which differ in amount. Account ids are never sent: the banks compare
 // tags computed with a pairwise secret key. With that key, a peer can test guesses about whether
@@ -46,7 +48,8 @@
 // already know.
 //
 // Message sizes are public. They reveal how many accounts each bank has, how many edges each pair
-// of banks shares, and how many scores one bank sends to another.
+// of banks shares, and how many scores one bank sends to another. With alert_share, the flags show
+// how many of a bank's accounts reach each threshold, and so can show how many reports it hides.
 //
 // A final score is an exact, high-precision weighted sum whose weights the bank knows. In a session
 // with just one iteration, an account with a single foreign source therefore reveals that source's

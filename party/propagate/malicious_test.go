@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// The tests in this file verify the claims in SECURITY.md about what a malicious bank can and
-// cannot achieve.
+// The tests in this file run single attacks from SECURITY.md. They are examples, and do not bound
+// what a malicious bank can achieve.
 
 // Bob edits his ledger to try to learn the score (0.7) of alice's account a, despite min_sources:
 // 3.

@@ -24,12 +24,12 @@ const (
 func PhasePurpose(phase string) string {
 	return map[string]string{
 		Setup:         "the banks agree on terms and match payments",
-		schema.Keygen: "the banks create a key that none holds alone",
+		schema.Keygen: "the banks create a key, and each gets a share of it",
 		Encryption:    "each bank encrypts its scores",
 		Scores:        "the encrypted scores spread along the payments",
 		Packing:       "each bank packs its encrypted final scores",
 		Comparison:    "the banks compare the encrypted scores",
-		Opening:       "each bank gets its own results, and no others",
+		Opening:       "each bank gets its own results",
 	}[phase]
 }
 

@@ -24,7 +24,8 @@ type AlertCount struct {
 
 // flags is a round that reveals which of each bank's shuffled scores reach a threshold. It is one
 // step of the bank's search for alerts; see [ladder.Descent] and PROTOCOL.md, section 4.6. All
-// parties compute the search state from the log, so a bank cannot choose what is revealed.
+// parties compute the search state from the log, so no bank chooses which bits are opened. A bank
+// that cheats can still choose the values whose bits they are, and so learn scores sent to it.
 //
 // The round requires all members, because detecting a forged share takes t+1 honest shares. An
 // undetected forger could keep the scores in the search until all their bits were revealed.
