@@ -34,7 +34,7 @@ import (
 //
 // Twins, which are copies of a party that run at the same time, must share the file. They compare
 // and update it under a lock, and its round never decreases, so together they write under at most
-// one transcript in each round.
+// one transcript in each protected round.
 type Watermark struct {
 	log     bus.Log // not embedded: its Append would bypass the watermark
 	member  *client.Client
@@ -44,7 +44,7 @@ type Watermark struct {
 	initial position // position stored when the watermark was opened
 	last    position // latest position at which this copy may write, initially the stored one
 
-	warnOnce sync.Once // guards the warning about a file system without locks
+	noLocks, behind sync.Once // each notice is shown once
 }
 
 // position is a round number and the transcript hash before that round. Both are zero for
@@ -187,6 +187,10 @@ func (w *Watermark) Advance(m *party.Machine) error {
 		w.last = stored
 		return nil
 	case now.round < stored.round:
+		w.behind.Do(func() {
+			w.member.Notify(client.Info, "Another copy of %s has reached round %d, so this one only reads until it "+
+				"has caught up.", m.Self(), stored.round)
+		})
 		return ErrBehind
 	case now.round == stored.round && now != stored:
 		return w.errOtherHistory(m, stored, now)
@@ -222,7 +226,7 @@ func (w *Watermark) lock() (unlock func(), err error) {
 		unlock, err := w.file.Lock()
 		switch {
 		case errors.Is(err, store.ErrNoLocks):
-			w.warnOnce.Do(func() {
+			w.noLocks.Do(func() {
 				w.member.Notify(client.Warning, "%v: never run two copies of this party, or move its state folder", err)
 			})
 			return func() {}, nil
