@@ -2,6 +2,7 @@ package audit
 
 import (
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"path/filepath"
 	"slices"
@@ -287,4 +288,48 @@ func TestCompareDifferingSealedParts(t *testing.T) {
 	alice := s.export("alice.rplog", "alice")
 	s.Log.Records[part] = []byte("something else")
 	checkRefuted(t, request{File: []string{alice}, Compare: s.export("bob.rplog", "bob")}, part+" is not the same in alice.rplog and bob.rplog")
+}
+
+// The servers change a sealed part after bob has signed it, and alice aborts. Bob's replay must go
+// by the digest that he signed, and not hold the changed bytes against him.
+func TestChangedPartIsNotHeldAgainstItsSender(t *testing.T) {
+	s := newFixture(t)
+	s.BeginKeys()
+	s.Until("candidates")
+	s.stepUntil("bob", s.sessions()[0].HeadSlot(2, "bob").Subject())
+	s.Log.Records["risk.keys-2026.keygen.2.alice.bob.0"] = []byte("something else")
+	s.Abort("alice", "", "a part is not as signed")
+	o := s.grant(1, s.sessions()[0], func([]byte) {})
+	o.JSON = true
+	text, err := run(t, o)
+	var r Report
+	noError(t, json.Unmarshal([]byte(text), &r))
+	if got := r.Sessions[0]; err != nil || got.Bank.Difference != "" || len(got.Findings) != 1 {
+		t.Errorf("got %v, the difference %q and %+v; want only a finding", err, got.Bank.Difference, got.Findings)
+	}
+}
+
+// An abort does not sign the heads of its own round, so moving it before them hides the error that
+// it reports. The audit must warn when a refutation rests on that order.
+func TestRefutationWarnsOfUnsignedOrder(t *testing.T) {
+	warnings := make(map[bool]int)
+	for _, accuses := range []bool{false, true} {
+		s := newFixture(t)
+		s.BeginKeys()
+		s.Until("candidates")
+		culprit := ""
+		if accuses {
+			culprit = "bob"
+		}
+		s.Abort("alice", culprit, "a reason")
+		r, err := Verify(t.Context(), Options{Files: []string{s.export("alice.rplog", "alice")}, As: "alice",
+			Config: "alice.yaml"})
+		if r == nil || errors.Is(err, ErrRefuted) != accuses {
+			t.Fatalf("alice accuses bob: %t: %v", accuses, err)
+		}
+		warnings[accuses] = len(r.Warnings)
+	}
+	if warnings[true] != warnings[false]+1 {
+		t.Errorf("got %d warnings with the refutation, and %d without", warnings[true], warnings[false])
+	}
 }

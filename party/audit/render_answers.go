@@ -355,7 +355,7 @@ func (r *Report) limits(bank *Session) []string {
 			"so anyone who handled an evidence file could have changed them."}
 	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.KeyBits > 0 }) {
 		list = append(list, "Whether the key was generated honestly, unless every bank's side of the key generation "+
-			"is replayed. One bank that lies in it can learn the whole key without leaving a public trace.")
+			"is replayed. One bank that lies in it can learn the whole key, and no public check notices.")
 	}
 	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Protocol == schema.Propagate }) {
 		list = append(list, "What a bank has learned. One that modifies its program or edits its books "+

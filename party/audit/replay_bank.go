@@ -112,7 +112,8 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 		result.Scores = &Scores{File: b.scoresFile,
 			Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, result.Party, failure)}
 	}
-	hybrid := schema.VersionFeatures(s.manifest.Version).Hybrid
+	// The parts of the key exchange itself are still sealed with X25519 alone.
+	hybrid := schema.VersionFeatures(s.manifest.Version).Hybrid && machine.Name() != "seal-secrets"
 	if peer := party.Culprit(failure); result.Difference == "" && hybrid && errors.Is(failure, seal.ErrOpen) {
 		return fmt.Errorf("cannot verify the side of %s: a sealed part from %s does not open in round %d (%s), "+
 			"and %w: hold it against neither, and audit without --as or --grant to verify the log",
@@ -147,7 +148,8 @@ func (s *Session) examineAccusation(failure error) {
 }
 
 // endDifference describes how the end of the member's replay contradicts the log, or returns "". A
-// member must stop after detecting an error, and any accusation it made must be reproducible.
+// member must stop after detecting an error, and any accusation it made must be reproducible. If
+// one is not, endDifference also adds a warning to s.
 func (s *Session) endDifference(machine *party.Machine, failure error) string {
 	var aborted *party.Aborted
 	where := fmt.Sprintf("round %d (%s)", machine.Number(), machine.Name())
@@ -155,6 +157,8 @@ func (s *Session) endDifference(machine *party.Machine, failure error) string {
 	case machine.Done():
 		return ""
 	case own && aborted.Culprit != "":
+		s.doubts.addf("Nobody signs which heads precede the abort of %s. Before holding its accusation against it, "+
+			"compare this copy with the log or with its own export (--compare).", aborted.By)
 		return fmt.Sprintf("in %s it blames %s, but its replay finds no error", where, aborted.Culprit)
 	case s.sentAfter(machine.Self(), machine.Number()):
 		return fmt.Sprintf("its replay ends in %s, but the log shows that it continued: %v", where, failure)

@@ -90,15 +90,12 @@ func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// isLost reports whether a missing part was lost by the log. A part is considered lost if the
-// party's signed head lists it with the digest of data.
-func (w *witness) isLost(ctx context.Context, part schema.Slot, data []byte) bool {
+// isSigned reports whether the party's signed head lists part with the digest of data.
+func (w *witness) isSigned(ctx context.Context, part schema.Slot, data []byte) bool {
 	head := part
 	head.To, head.Part = schema.All, schema.HeadPart
 	event, err := node.ReadHead(ctx, w.Log, w.machine.Session().Roster, head)
-	// Once all heads are in, the party writes only withheld parts, which it may never have
-	// published.
-	if err != nil || w.machine.HeadsComplete() {
+	if err != nil {
 		return false
 	}
 	for slot, ref := range event.Listed() {
@@ -127,8 +124,11 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 	if err != nil && !errors.Is(err, bus.ErrNone) {
 		return err
 	}
-	lost := err != nil && w.isLost(ctx, slot, data)
 	same := bytes.Equal(stored, data) || (head && schema.SameHead(stored, data))
+	signed := !same && w.isSigned(ctx, slot, data)
+	// Once all heads are in, the party writes only withheld parts, which it may never have
+	// published.
+	lost := signed && err != nil && !w.machine.HeadsComplete()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if lost {
@@ -143,6 +143,8 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 		w.records++
 		w.bytes += int64(len(data))
 		return nil
+	case signed:
+		return nil // not a mismatch: the party signed these bytes, and others can change a part
 	case err != nil && w.machine.HeadsComplete():
 		return nil // not a mismatch: the party stopped before publishing this withheld part
 	case w.difference == "" && err != nil:
