@@ -447,6 +447,25 @@ func TestRosterMismatch(t *testing.T) {
 	}
 }
 
+// A read-only run must not publish an abort, even if it replays a member and finds an error that
+// the member would abort for.
+func TestReadOnlyRunDoesNotAbort(t *testing.T) {
+	w := newWorld(t)
+	slot := slotOf(0, "charlie", schema.HeadPart)
+	head := partytest.SignHead(slot, schema.Head{Transcript: [32]byte{1}})
+	if err := w.store.Open(nil).Append(t.Context(), slot.Subject(), head); err != nil {
+		t.Fatal(err)
+	}
+	alice := w.config(t, 0, nil)
+	alice.ReadOnly = true
+	if _, err := node.Run(t.Context(), alice); !errors.Is(err, schema.ErrDisagree) {
+		t.Errorf("got %v, want ErrDisagree", err)
+	}
+	if got := len(w.store.Records()); got != 1 {
+		t.Errorf("the log has %d records, want only charlie's head", got)
+	}
+}
+
 // TestProtocolMismatch writes a head for charlie with a newer protocol version. Alice must report
 // the mismatch without blaming anyone.
 func TestProtocolMismatch(t *testing.T) {

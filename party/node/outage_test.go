@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
+	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/node"
@@ -167,6 +168,26 @@ func TestChangedInputAlone(t *testing.T) {
 		}
 		if n := len(w.store.Records()); n != 3 { // two parts and the head
 			t.Errorf("%d records", n)
+		}
+	})
+}
+
+// A party that cannot check whether it wrote a part before a restart must stop with the read error,
+// rather than assume that the slot is free.
+func TestFailedLookup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, outage := newWorld(t), errors.New("no server answers")
+		alice := w.config(t, 0, func(s mem.Step) error {
+			if s.Op == mem.Get {
+				return outage
+			}
+			return nil
+		})
+		if _, err := node.Run(t.Context(), alice); !errors.Is(err, outage) {
+			t.Errorf("got %v, want %v", err, outage)
+		}
+		if got := len(w.store.Records()); got != 0 {
+			t.Errorf("alice wrote %d records, want none", got)
 		}
 	})
 }
