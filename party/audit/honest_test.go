@@ -316,6 +316,27 @@ func TestChangedData(t *testing.T) {
 	}
 }
 
+// If the bank's data are invalid or cannot be located, the audit stops with an error instead of
+// giving a verdict on the bank.
+func TestUnusableData(t *testing.T) {
+	s := finishedFixture(t)
+	files := []string{s.export("alice.rplog", "alice")}
+	s.write("data/accounts.csv", "id,risk_score\nx,high\n")
+	// The session has no month, so monthly.yaml names no folder. The files in the working directory
+	// must not be read instead.
+	text, err := os.ReadFile("alice.yaml")
+	noError(t, err)
+	s.write("monthly.yaml", strings.Replace(string(text), "data: data", "data: data/MONTH", 1))
+	s.write("accounts.csv", testbed.MonthAccounts)
+	s.write("transactions.csv", testbed.MonthTransactions)
+	for _, path := range []string{"alice.yaml", "monthly.yaml"} {
+		r, err := Verify(t.Context(), Options{Files: files, As: "alice", Config: path})
+		if r != nil || err == nil || errors.Is(err, ErrRefuted) {
+			t.Errorf("%s: report %t, error %v; want only an error other than ErrRefuted", path, r != nil, err)
+		}
+	}
+}
+
 // A member cannot make a finished session fail verification by appending a page that is not chained
 // to any of its heads.
 func TestLatePage(t *testing.T) {

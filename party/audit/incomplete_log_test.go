@@ -3,11 +3,14 @@ package audit
 import (
 	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"riskprop/bus"
 	"riskprop/bus/mem"
+	"riskprop/party/config"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -103,4 +106,60 @@ func TestListDuringAnOutage(t *testing.T) {
 			t.Errorf("%s: %v", session, err)
 		}
 	}
+}
+
+// failEachRead calls try repeatedly with an audit that replays alice's side of run-2026. In the
+// n-th call, the n-th read of subject fails, and try must return that failure. The last call, in
+// which no read fails, must succeed.
+func (s *fixture) failEachRead(subject string, try func(*audit) error) {
+	s.T.Helper()
+	outage := errors.New("no server answers")
+	alice, err := config.Load("alice.yaml", config.ParseParty)
+	noError(s.T, err)
+	for n := int32(1); ; n++ {
+		var reads atomic.Int32
+		a := s.auditAs("alice", func(step mem.Step) error {
+			if step.Phase == mem.Before && step.Subject == subject && reads.Add(1) == n {
+				return outage
+			}
+			return nil
+		})
+		a.Session, a.As = "run-2026", "alice"
+		noError(s.T, a.loadMember(s.T.Context(), alice))
+		err := try(a)
+		if reads.Load() < n {
+			if err != nil || n == 1 {
+				s.T.Errorf("%s: got %v after %d reads, want success after at least one", subject, err, reads.Load())
+			}
+			return
+		}
+		if !errors.Is(err, outage) {
+			s.T.Errorf("%s: read %d failed: got %v, want %v", subject, n, err, outage)
+		}
+	}
+}
+
+// An audit that misses records because a read fails must return the failure, not a verdict.
+func TestAuditDuringAnOutage(t *testing.T) {
+	s := finishedFixture(t)
+	// Without the final votes, each replay fetches the last round's parts after it has ended.
+	s.dropRecords("risk.run-2026.propagate.7.all.*.head")
+	for _, subject := range []string{"risk.run-2026.propagate.6.all.bob.head", "risk.run-2026.propagate.6.all.bob.0"} {
+		s.failEachRead(subject, func(a *audit) error {
+			_, err := a.report(t.Context())
+			return err
+		})
+	}
+}
+
+// A grant is issued only after a replay has shown that the bank's data are unchanged, so it must be
+// refused if that replay cannot read the log.
+func TestGrantDuringAnOutage(t *testing.T) {
+	s := finishedFixture(t)
+	described, err := session.Describe(t.Context(), s.Store().Open(nil), s.sessions()[1])
+	noError(t, err)
+	s.failEachRead("risk.run-2026.propagate.0.alice.alice.0", func(a *audit) error {
+		_, err := a.bank.deriveGrant(t.Context(), a.sources.first(), described)
+		return err
+	})
 }
