@@ -51,6 +51,11 @@ func TestCompat(t *testing.T) {
 	if shared {
 		scripts.Files = append(scripts.Files, "testdata/compat/trial.txtar")
 	}
+	// Releases with inbox prefixes (0.6.0 onwards) also record the owner of a log.
+	demoHelp, _ := exec.Command(link, "demo", "--help").Output() // empty if the command fails
+	if bytes.Contains(demoHelp, []byte("--inbox-prefix")) {
+		scripts.Files = append(scripts.Files, "testdata/compat/owners.txtar")
+	}
 	scripts.Condition = clitest.Conditions(map[string]bool{"protocol5": five, "events": events, "shared": shared})
 	same := "extends"
 	if five {
