@@ -11,8 +11,8 @@ import (
 	"riskprop/schema"
 )
 
-// Anyone who can compute a tag can test a guess at a payment. So a tag depends on the key of the two
-// banks and on no other. Equal amounts must not have equal tags either.
+// Anyone who can compute a tag can test a guess at a payment. So a tag depends on the key of the
+// two banks and on no other. Equal amounts must not have equal tags either.
 func TestTagsAreKeyedForEachPair(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
 		agree := r.turnOf(0, "agree") // its message to itself has all of bank 0's tags

@@ -1,12 +1,16 @@
 package party_test
 
 import (
+	"bytes"
+	"fmt"
+	"io"
 	"math/big"
 	"slices"
 	"testing"
 
 	"riskprop/crypto/paillier"
 	"riskprop/crypto/sample"
+	"riskprop/crypto/seal"
 	"riskprop/party"
 )
 
@@ -73,39 +77,63 @@ func TestNonceDependsOnTheStatement(t *testing.T) {
 	})
 }
 
-// A proof is bound to its session and its prover: it verifies for the transcript before the round
-// that fixes the residues (PROTOCOL.md, sections 3.4 and 4.4).
-func TestProofsNameTheirSession(t *testing.T) {
+// statement returns the statement that a bank must prove in open, and the proof that it has sent.
+// The context is the transcript before the round that fixes the residues (PROTOCOL.md, sections 3.4
+// and 4.4).
+func (r *recording) statement(t *testing.T, bank int) (paillier.Statement, []byte) {
+	t.Helper()
+	context := r.turnOf(bank, "final").secrets.Transcript()
+	if r.alerts {
+		context = r.turnOf(bank, "mask").secrets.Transcript()
+	}
+	// Find the residue of each partial decryption among those of all owners.
+	var residues []*big.Int
+	for owner := range r.banks {
+		residues = append(residues, r.openedResidues(owner)...)
+	}
+	ring := r.key.ResidueRing()
+	residueOf := make(map[string]*big.Int)
+	for i, partial := range r.key.PartialDecrypt(r.shares[bank], ring.Vector(residues)).Ints() {
+		residueOf[partial.String()] = residues[i]
+	}
+	u := r.turnOf(bank, "open")
+	partials, proof := r.splitProof(u, u.sent)
+	var assigned []*big.Int
+	for _, partial := range u.numbers(mailing{party.Everybody: partials}, party.Everybody) {
+		residue := residueOf[partial.String()]
+		if residue == nil {
+			t.Fatal("the bank has decrypted a residue that is not an owner's, with all its masks")
+		}
+		assigned = append(assigned, residue)
+	}
+	return paillier.Statement{Context: context[:], Party: bank + 1,
+		Residues: ring.Vector(assigned).Append(nil), Partials: partials}, proof
+}
+
+func TestProofsNameTheirSessionAndProver(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
-		const prover = 1
-		context := r.turnOf(prover, "final").secrets.Transcript()
-		if r.alerts {
-			context = r.turnOf(prover, "mask").secrets.Transcript()
-		}
-		// Find the residue of each partial decryption among those of all owners.
-		var residues []*big.Int
-		for bank := range r.banks {
-			residues = append(residues, r.openedResidues(bank)...)
-		}
-		ring := r.key.ResidueRing()
-		residueOf := make(map[string]*big.Int)
-		for i, partial := range r.key.PartialDecrypt(r.shares[prover], ring.Vector(residues)).Ints() {
-			residueOf[partial.String()] = residues[i]
-		}
-		u := r.turnOf(prover, "open")
-		partials, proof := r.splitProof(u, u.sent)
-		var assigned []*big.Int
-		for _, partial := range u.numbers(mailing{party.Everybody: partials}, party.Everybody) {
-			residue := residueOf[partial.String()]
-			if residue == nil {
-				t.Fatal("the bank has decrypted a residue that is not an owner's, with all its masks")
-			}
-			assigned = append(assigned, residue)
-		}
-		statement := paillier.Statement{Context: context[:], Party: prover + 1,
-			Residues: ring.Vector(assigned).Append(nil), Partials: partials}
-		if err := r.key.Verify(statement, proof); err != nil {
+		if err := r.key.Verify(r.statement(t, 1)); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// A nonce reveals the key share, and a grant reveals the root key. So the nonce's key is derived
+// from the share as well as from 32 secret bytes (PROTOCOL.md, section 2.14).
+func TestNonceUsesShareAndRoot(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, r *recording) {
+		const bank = 1
+		statement, proof := r.statement(t, bank)
+		want := r.key.Prove(r.shares[bank], statement, func(digest [32]byte) io.Reader {
+			seed := make([]byte, 32)
+			stream := r.turnOf(bank, "open").secrets.Stream(fmt.Sprintf("nonce %x", digest))
+			if _, err := io.ReadFull(stream, seed); err != nil {
+				t.Fatal(err)
+			}
+			return sample.Stream(seal.Derive(r.shares[bank].Bytes(), "riskprop/v1 nonce", seed))
+		})
+		if !bytes.Equal(proof, want) {
+			t.Error("the proof does not have the specified nonce")
 		}
 	})
 }

@@ -17,8 +17,8 @@ import (
 	"riskprop/schema"
 )
 
-// checkRandomizers fails t unless every ciphertext has a randomizer of its own, which depends on the
-// bank's root key and on the transcript.
+// checkRandomizers fails t unless every ciphertext has a randomizer of its own, which depends on
+// the bank's root key and on the transcript.
 //
 // A ciphertext's residue modulo N is its randomizer times the residue of the input. The input is
 // the same under another transcript, so it cancels in the quotient of the two residues.

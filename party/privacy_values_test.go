@@ -162,8 +162,8 @@ func (r *recording) productBound() *big.Int {
 	return sum.Mul(sum, new(big.Int).MulRange(1, int64(r.banks)))
 }
 
-// integerSharings returns the coefficients of sharings over the integers. The bank sends each member
-// one share for each of secrets, which are at most b.
+// integerSharings returns the coefficients of sharings over the integers. The bank sends each
+// member one share for each of secrets, which are at most b.
 func (r *recording) integerSharings(u *turn, sent mailing, b *big.Int, secrets ...string) (draws []draw) {
 	if len(sent[u.bank]) == 0 {
 		return nil
@@ -350,7 +350,8 @@ func TestRandomValuesStayInTheBank(t *testing.T) {
 			for _, d := range draws {
 				name := fmt.Sprintf("the %s of %v", d.purpose, u)
 				for _, value := range d.values {
-					// Look only for the last bytes: a value that hides a shorter secret shows its first.
+					// Look only for the last bytes: a value that hides a shorter secret shows its
+					// first.
 					data := value.Bytes()
 					if len(data) < 8 {
 						t.Fatalf("%s has only %d bytes", name, len(data))
@@ -379,8 +380,8 @@ func TestRandomValuesStayInTheBank(t *testing.T) {
 }
 
 // In every round, even one that no other test knows, each element that a bank seals for another
-// changes with the sender's root key. Otherwise it would be a function of the secrets that it should
-// hide. Only the tags are deterministic, since both banks must compute them.
+// changes with the sender's root key. Otherwise it would be a function of the secrets that it
+// should hide. Only the tags are deterministic, since both banks must compute them.
 func TestSealedMessagesAreRandomized(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
 		for _, u := range r.sampledTurns() {

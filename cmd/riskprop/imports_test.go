@@ -127,7 +127,8 @@ func importRules() []importRule {
 		{"party/audit/internal/register", shell, "bus schema party party/client party/config party/dates party/human " +
 			"party/month party/session party/internal/evidence party/audit/internal/heads party/internal/prose " +
 			"party/internal/store", std},
-		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed crypto/seal party party/*", zerolog},
+		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed crypto/seal party party/*",
+			zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
 		{"party/riskprop/internal/sent", shell, "bus schema party party/client party/config party/internal/store " +
 			"party/node party/session", std},

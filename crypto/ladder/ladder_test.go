@@ -276,7 +276,8 @@ func TestAnyFlagsKeepTheCap(t *testing.T) {
 	}
 }
 
-// A share that is expanded from a seed hides the secret only as well as the seed's bytes that it uses.
+// A share that is expanded from a seed hides the secret only as well as the seed's bytes that it
+// uses.
 func TestSharesUseTheirWholeSeed(t *testing.T) {
 	s := ladder.Sharing{Parties: 3, Threshold: 1}
 	seed := make([]byte, 32)

@@ -127,7 +127,8 @@ func TestUnopenedPartIsNotAttributed(t *testing.T) {
 	}
 }
 
-// A part that opens was sealed with the pair's key, so a replay confirms that its content is invalid.
+// A part that opens was sealed with the pair's key, so a replay confirms that its content is
+// invalid.
 func TestInvalidContentIsAttributed(t *testing.T) {
 	const alice = 0
 	s := newFixture(t)

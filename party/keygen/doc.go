@@ -1,7 +1,7 @@
 // Package keygen generates a threshold Paillier key without a trusted dealer. Every party gets a
 // share of the decryption key, and any t+1 of the n parties can decrypt. The protocol is that of
-// [TNO19], with the distributed sieve of [MWB99]. PROTOCOL.md, section 2, specifies it and lists the
-// papers.
+// [TNO19], with the distributed sieve of [MWB99]. PROTOCOL.md, section 2, specifies it and lists
+// the papers.
 //
 // If all parties follow the protocol, no t of them learn the factors of the modulus N = p·q or can
 // decrypt. The rounds check ranges and consistency, but not that a party's messages follow from its

@@ -436,8 +436,9 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 	}
 }
 
-// All banks are honest, and alice's only risk is her hidden reports. A reported account has the alert
-// value 0, and all her others land on one step, so the public counts show how many reports she hides.
+// All banks are honest, and alice's only risk is her hidden reports. A reported account has the
+// alert value 0, and all her others land on one step, so the public counts show how many reports
+// she hides.
 func TestFlagsCountHiddenReports(t *testing.T) {
 	long.NoRace(t)
 	for _, reports := range []int{0, 7} {

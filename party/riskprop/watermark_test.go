@@ -174,8 +174,8 @@ func TestSessionIsBoundToItsLog(t *testing.T) {
 	}
 }
 
-// Without its watermark, a party repeats a key generation on an empty log. Its fresh randomness must
-// then give another key, or a member that varies its messages could factor both.
+// Without its watermark, a party repeats a key generation on an empty log. Its fresh randomness
+// must then give another key, or a member that varies its messages could factor both.
 func TestRepeatedKeyGenerationIsFresh(t *testing.T) {
 	b := newBanks(t)
 	first := b.succeed(t, "keys.yaml")["alice"].run.outcome.Key
