@@ -167,7 +167,7 @@ func importRules() []importRule {
 		// The riskprop command. See commandRules for its subcommands.
 		{"cmd/riskprop", shell, command + "/cli", std},
 		{command + "/cli", shell, command + "/* party party/* crypto/modular", "*"},
-		{command + "/cli/clitest", shell, command + "/cli bus/linktest party/ledger party/partytest/*", "*"},
+		{command + "/cli/clitest", shell, command + "/cli bus/linktest exampledata party/ledger party/partytest/*", "*"},
 
 		// An example of library use, which must not need the lower-level packages.
 		{"cmd/example", shell, "party/riskprop party/config party/analysis bus/natsserver",

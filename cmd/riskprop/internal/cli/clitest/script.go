@@ -14,18 +14,17 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"riskprop/exampledata"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 )
 
-// Scripts runs test scripts, calling setup, if non-nil, before each. $EXAMPLE is set to the
-// exampledata folder. By default, scripts can use [Commands] and the conditions "long" (slow tests
+// Scripts runs test scripts, calling setup, if non-nil, before each. $EXAMPLE is set to a copy of
+// the example data. By default, scripts can use [Commands] and the conditions "long" (slow tests
 // are enabled) and "race" (the race detector is on).
 func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env) error) {
 	t.Helper()
-	dir, err := os.Getwd()
-	Check(t, err)
-	root := dir[:strings.LastIndex(dir, filepath.Join("cmd", "riskprop"))]
+	example := copyExample(t)
 	scripts.RequireExplicitExec = true
 	if scripts.Condition == nil {
 		scripts.Condition = Conditions(map[string]bool{"long": long.Enabled(), "race": long.Race})
@@ -37,13 +36,28 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 		env.Setenv("TMPDIR", env.WorkDir+"/tmp")
 		env.Setenv("HOME", env.WorkDir+"/home")
 		env.Setenv("GOGC", os.Getenv("GOGC"))
-		env.Setenv("EXAMPLE", root+"exampledata")
+		env.Setenv("EXAMPLE", example)
 		if err := os.Mkdir(env.WorkDir+"/tmp", 0o700); err != nil || setup == nil {
 			return err
 		}
 		return setup(env)
 	}
 	testscript.Run(t, scripts)
+}
+
+// copyExample returns a temporary folder with the example banks and payments.csv. The folder
+// exampledata itself may also hold a user's files, which commands would take for further banks.
+func copyExample(t *testing.T) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	Check(t, err)
+	root := dir[:strings.LastIndex(dir, filepath.Join("cmd", "riskprop"))]
+	payments, err := os.ReadFile(filepath.Join(root, "exampledata", "payments.csv"))
+	Check(t, err)
+	example := filepath.Join(t.TempDir(), "exampledata")
+	Check(t, os.CopyFS(example, exampledata.Files()))
+	Check(t, os.WriteFile(filepath.Join(example, "payments.csv"), payments, 0o600))
+	return example
 }
 
 // Conditions returns a testscript condition function that looks names up in known.
