@@ -77,6 +77,32 @@ func TestNonceDependsOnTheStatement(t *testing.T) {
 	})
 }
 
+// A bank that stands in for an excluded one sends another proof, which needs a secret nonce too.
+func TestStandInHasItsOwnNonce(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, r *recording) {
+		if r.alerts || r.banks > 3 {
+			return
+		}
+		const bank, excluded = 1, 2
+		open := r.turnOf(bank, "open")
+		in := open.inbox
+		in.Absent = party.SetOf(excluded)
+		next, err := open.round.Next(in)
+		if err != nil {
+			t.Fatal(err)
+		}
+		u := &turn{bank: bank, round: next, plan: next.Plan()}
+		nonces := r.nonce(open, open.sent).values
+		for _, s := range []*party.Secrets{open.secrets, otherRoot(open.secrets)} {
+			nonces = append(nonces, r.nonce(u, u.resend(s)).values...)
+		}
+		if u.kind() != "stand-in" || len(nonces) != 3 {
+			t.Fatalf("got %d nonces from open and %v, want 3", len(nonces), u)
+		}
+		windowSet{}.addNew(t, nonces, "a nonce")
+	})
+}
+
 // statement returns the statement that a bank must prove in open, and the proof that it has sent.
 // The context is the transcript before the round that fixes the residues (PROTOCOL.md, sections 3.4
 // and 4.4).

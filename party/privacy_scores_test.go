@@ -86,8 +86,8 @@ func TestLongMessagesRepeatNoRandomness(t *testing.T) {
 // fresh bit of its own (PROTOCOL.md, section 4.2).
 func TestJacobiSymbolsAreSecretAndFresh(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
-		if !r.manifest.OwnKey() {
-			return // protocols 4 and 5 keep the symbols
+		if !r.manifest.OwnKey() && !r.manifest.FullRandomizer {
+			return // protocols 4 and 5 keep the symbols, unless the randomizer is a uniform unit
 		}
 		for _, u := range r.turns {
 			sent := r.ciphertexts(u, u.sent)
@@ -121,15 +121,20 @@ func TestJacobiSymbolsAreSecretAndFresh(t *testing.T) {
 // in units of the noise's standard deviation. It fails t if two accounts have the same change.
 func (r *recording) noiseChange(t *testing.T, step int, vary func(*party.Secrets) *party.Secrets) (changes []float64) {
 	t.Helper()
-	u := r.turnOf(0, fmt.Sprint("scores.0.", step))
+	u := r.turnOf(0, fmt.Sprintf("scores.%d.%d", step/2, step%2))
 	scores := r.decrypt(r.ciphertexts(u, u.sent))
 	if len(scores) != r.accounts {
 		t.Fatalf("got %d ciphertexts for %d accounts: recipients could average their noise", len(scores), r.accounts)
 	}
 	scaleBits := int(r.manifest.ScoreBits) + step*int(r.manifest.WeightBits)
 	half := new(big.Int).Rsh(r.key.N, 1)
+	others := r.decrypt(r.ciphertexts(u, u.resend(vary(u.secrets))))
+	if r.manifest.Periods > 1 { // each period sends the accounts in another order
+		slices.SortFunc(scores, (*big.Int).Cmp)
+		slices.SortFunc(others, (*big.Int).Cmp)
+	}
 	odd := 0
-	for i, x := range r.decrypt(r.ciphertexts(u, u.resend(vary(u.secrets)))) {
+	for i, x := range others {
 		x.Sub(x, scores[i]).Add(x, half).Mod(x, r.key.N).Sub(x, half)
 		odd += int(x.Bit(0))
 		changes = append(changes, fixed.Float(x, scaleBits)/recordedNoise)
@@ -150,41 +155,52 @@ func TestNoiseIsSecretFixedAndFresh(t *testing.T) {
 		}
 		// Each change is a difference of two draws. Another root changes both draws, and another
 		// transcript only the fresh one.
-		var both, fresh [2][]float64
-		for step := range 2 {
-			both[step] = r.noiseChange(t, step, otherRoot)
-			fresh[step] = r.noiseChange(t, step, otherTranscript)
+		check := func(name string, step int, got, want, tolerance float64) { // about four standard errors
+			if !(math.Abs(got-want) <= tolerance) {
+				t.Errorf("step %d: the %s is %.2f, want %v", step, name, got, want)
+			}
 		}
-		for _, c := range []struct {
-			name                 string
-			got, want, tolerance float64 // a tolerance is about four standard errors
-		}{
-			{"variance of both draws in step 0", stat.Variance(both[0], nil), 4, 1.3},
-			{"variance of both draws in step 1", stat.Variance(both[1], nil), 4, 1.3},
-			{"variance of the fresh draw in step 0", stat.Variance(fresh[0], nil), 2, 0.65},
-			{"variance of the fresh draw in step 1", stat.Variance(fresh[1], nil), 2, 0.65},
-			{"covariance of the two steps", stat.Covariance(both[0], both[1], nil), 2, 1},
-		} {
-			if !(math.Abs(c.got-c.want) <= c.tolerance) {
-				t.Errorf("%s: got %.2f, want %v", c.name, c.got, c.want)
+		var first []float64
+		for step := range 2 * int(r.manifest.Periods) {
+			both, fresh := r.noiseChange(t, step, otherRoot), r.noiseChange(t, step, otherTranscript)
+			check("variance of both draws", step, stat.Variance(both, nil), 4, 1.4)
+			check("variance of the fresh draw", step, stat.Variance(fresh, nil), 2, 0.7)
+			if step == 0 {
+				first = both
+			} else {
+				check("covariance with step 0", step, stat.Covariance(first, both, nil), 2, 1)
 			}
 		}
 	})
 }
 
-// order returns the account at each position of bank 0, from its messages in final.
-func (r *recording) order(sent mailing) (accounts []int) {
-	scaleBits := propagate.ScorePacking(r.manifest).ScaleBits()
-	slotBits := scaleBits + 2
-	per := (r.keyBits - 85) / slotBits
-	for _, packed := range r.decrypt(r.ciphertexts(r.turnOf(0, "final"), sent)) {
-		for range per {
+// alertValues returns bank 0's alert values with the given secrets, by position and by account. It
+// assumes that the order is a Fisher-Yates shuffle by the seed that the bank saves in mask.
+func (r *recording) alertValues(vary func(*party.Secrets) *party.Secrets) (byPosition, byAccount []string) {
+	slotBits := propagate.ScorePacking(r.manifest).ScaleBits() + 2
+	if r.neighbourhood {
+		slotBits = int(r.manifest.ScoreBits+r.manifest.WeightBits) + 40 + 22
+	}
+	final, mask := r.turnOf(0, "final"), r.turnOf(0, "mask")
+	for _, packed := range r.decrypt(r.ciphertexts(final, final.resend(vary(final.secrets)))) {
+		for range (r.keyBits - 85) / slotBits {
 			slot := new(big.Int)
 			packed.QuoRem(packed, powerOfTwo(slotBits), slot)
-			accounts = append(accounts, int(math.Round(fixed.Float(slot, scaleBits)/r.initialScore(0)))-1)
+			byPosition = append(byPosition, slot.String())
 		}
 	}
-	return accounts[:r.accounts]
+	stream := sample.Stream([32]byte(mask.resend(vary(mask.secrets))[0]))
+	var order []int
+	for account := range r.accounts {
+		position := sample.Below(stream, big.NewInt(int64(account+1))).Int64()
+		order = append(order, account)
+		order[account], order[position] = order[position], account
+	}
+	byAccount = make([]string, r.accounts)
+	for position, account := range order {
+		byAccount[account] = byPosition[position]
+	}
+	return byPosition[:r.accounts], byAccount
 }
 
 // The flags are public by position, so positions must say nothing about accounts. The order is a
@@ -194,27 +210,18 @@ func TestPositionsAreSecret(t *testing.T) {
 		if !r.alerts {
 			return
 		}
-		final := r.turnOf(0, "final")
-		order := r.order(final.sent)
-		other := r.order(final.resend(otherRoot(final.secrets)))
+		positions, accounts := r.alertValues(func(s *party.Secrets) *party.Secrets { return s })
+		otherPositions, otherAccounts := r.alertValues(otherRoot)
 		kept := 0
-		for position, account := range order {
-			if account == position || account == other[position] {
+		for position, value := range positions {
+			if value == accounts[position] || value == otherPositions[position] {
 				kept++
 			}
 		}
 		if kept > 12 { // 2 are expected
-			t.Errorf("%d of %d accounts have their own position, or the same with another root", kept, len(order))
+			t.Errorf("%d of %d accounts have their own position, or the same with another root", kept, r.accounts)
 		}
-
-		stream := sample.Stream([32]byte(r.turnOf(0, "mask").sent[0]))
-		var uniform []int
-		for account := range r.accounts {
-			position := sample.Below(stream, big.NewInt(int64(account+1))).Int64()
-			uniform = append(uniform, account)
-			uniform[account], uniform[position] = uniform[position], account
-		}
-		if !slices.Equal(order, uniform) {
+		if !slices.Equal(accounts, otherAccounts) {
 			t.Error("the order is not the Fisher-Yates shuffle of the bank's seed")
 		}
 	})

@@ -116,15 +116,17 @@ func (r recordedRound) Next(in party.Inbox) (party.Round, error) {
 
 // A recordedSetting describes a session to record.
 type recordedSetting struct {
-	version  uint8
-	banks    int
-	alerts   bool
-	accounts int // number of accounts of bank 0; see readBooks
-	keyBits  int
+	version       uint8
+	banks         int
+	alerts        bool
+	neighbourhood bool
+	accounts      int // number of accounts of bank 0; see readBooks
+	keyBits       int
 }
 
 func (s recordedSetting) String() string {
-	return fmt.Sprintf("version %d, %d banks, alerts %t", s.version, s.banks, s.alerts)
+	return fmt.Sprintf("version %d, %d banks, alerts %t, neighbourhood %t",
+		s.version, s.banks, s.alerts, s.neighbourhood)
 }
 
 // A recording holds an honest propagation, including its key generation.
@@ -140,8 +142,9 @@ type recording struct {
 	shares    []*big.Int // the banks' key shares
 }
 
-// recordedNoise is the standard deviation of the noise, in sessions that allow it.
-const recordedNoise = 0.01
+// recordedNoise is the standard deviation of the noise, in sessions that allow it. It is too small
+// to change the order of bank 0's scores.
+const recordedNoise = 0.0001
 
 // newestVersion returns the highest manifest version.
 func newestVersion() uint8 {
@@ -156,22 +159,26 @@ func newestVersion() uint8 {
 var recordings = make(map[recordedSetting]*recording)
 
 // forEachRecording runs test on sessions of three banks in every version, with and without alerts
-// where the version has them. The oldest and the newest version also run with six banks, which have
-// t = 2 and a bank that is not among the first 2t+1.
+// where the version has them. Further sessions in the oldest and the newest version have the other
+// method, larger thresholds, and a bank that is not among the first 2t+1.
 func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 	long.NoRace(t)
 	for version := uint8(schema.ManifestVersion); version <= newestVersion(); version++ {
-		base := recordedSetting{version: version, banks: 3, accounts: 300, keyBits: 512}
-		settings := []recordedSetting{base}
+		settings := []recordedSetting{{banks: 3}}
 		if schema.VersionFeatures(version).OwnKey {
-			base.alerts = true
-			settings = append(settings, base)
+			settings = append(settings, recordedSetting{banks: 3, alerts: true})
 		}
-		if version == schema.ManifestVersion || version == newestVersion() {
-			base.banks = 6
-			settings = append(settings, base)
+		switch version {
+		case schema.ManifestVersion:
+			settings = append(settings, recordedSetting{banks: 8})
+		case newestVersion():
+			settings = append(settings, recordedSetting{banks: 3, neighbourhood: true},
+				recordedSetting{banks: 6, alerts: true, neighbourhood: true})
 		}
 		for _, s := range settings {
+			s.version = version
+			s.accounts = 300
+			s.keyBits = 512
 			t.Run(s.String(), func(t *testing.T) { test(t, recordSession(t, s)) })
 		}
 	}
@@ -247,11 +254,11 @@ func (r *recording) run() error {
 	return nil
 }
 
-// setManifest chooses two iterations, with noise if the session allows it. Six banks use the full
-// randomizer.
+// setManifest chooses two iterations. If the session allows noise, it adds that and, for flow, a
+// second period. More than three banks use the full randomizer.
 func (r *recording) setManifest(roster *schema.Roster) {
 	m := schema.PropagateManifest{Version: r.version, Session: "run", Roster: roster.Digest(), Periods: 1,
-		OwnFunds: true, ScoreBits: 32, WeightBits: 32, Delta: []uint64{1 << 31, 1 << 31}, MaxEdges: schema.MaxEdges,
+		OwnFunds: true, ScoreBits: 44, WeightBits: 40, Delta: []uint64{1 << 39, 1 << 39}, MaxEdges: schema.MaxEdges,
 		FullRandomizer: r.banks > 3}
 	if m.OwnKey() {
 		m.KeyBits, m.Threshold = uint32(r.keyBits), uint32(r.threshold)
@@ -262,29 +269,32 @@ func (r *recording) setManifest(roster *schema.Roster) {
 		m.AlertShare = schema.ShareUnit / 10
 	} else if schema.VersionFeatures(r.version).Extended {
 		m.Noise = recordedNoise * schema.ShareUnit
+		m.Periods = 2
+	}
+	if r.neighbourhood {
+		m.Neighbourhood, m.OwnFunds = true, false
+		m.Periods, m.Delta = 1, nil
 	}
 	r.manifest = m
 }
 
-// initialScore returns the initial score of an account. It grows with the account's number.
-func (r *recording) initialScore(account int) float64 {
-	return float64(account+1) / float64(r.accounts+1)
-}
-
-// readBooks sets r.ledgers. Bank 0's accounts have no income, and so keep their scores. The even
-// ones pay bank 1, the odd ones bank 2, and every tenth pays both. The other banks have a few
-// accounts, which pay the next of these banks. All amounts are equal.
+// readBooks sets r.ledgers. Bank 0's accounts all have different scores. The even ones pay bank 1,
+// the odd ones bank 2, and every tenth pays both. The other banks have a few accounts, which pay the
+// next of these banks. All payments recur in each period, and have the smallest amount, at which the
+// neighbourhood method does not scale the noise of an account with one edge.
 func (r *recording) readBooks(names []string) error {
 	const few = 8
 	accounts, payments := make([][]byte, r.banks), make([][]byte, r.banks)
 	pay := func(from, account, to int) {
 		for _, bank := range []int{from, to} {
-			payments[bank] = fmt.Appendf(payments[bank], "a%05d,%s,a%05d,%s,100\n",
-				account, names[from], account%few, names[to])
+			for period := range r.manifest.Periods {
+				payments[bank] = fmt.Appendf(payments[bank], "a%05d,%s,a%05d,%s,0.0001,%d\n",
+					account, names[from], account%few, names[to], period)
+			}
 		}
 	}
 	for account := range r.accounts {
-		accounts[0] = fmt.Appendf(accounts[0], "a%05d,%.9f\n", account, r.initialScore(account))
+		accounts[0] = fmt.Appendf(accounts[0], "a%05d,%.9f\n", account, float64(account+1)/float64(r.accounts+1))
 		pay(0, account, 1+account%2)
 		if account%10 == 0 {
 			pay(0, account, 2)
@@ -296,7 +306,7 @@ func (r *recording) readBooks(names []string) error {
 			pay(bank, account, 1+bank%(r.banks-1))
 		}
 	}
-	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	const header = "id_source,bank_source,id_destination,bank_destination,amount,period\n"
 	for bank, name := range names {
 		l, err := ledger.Read(propagate.Rules(r.manifest), name, names,
 			ledger.File{Data: append([]byte("id,risk_score\n"), accounts[bank]...)},

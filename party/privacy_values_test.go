@@ -55,7 +55,7 @@ func (r *recording) draws(u *turn, sent mailing) (draws []draw, known bool) {
 			}
 		}
 		return []draw{seeds}, true
-	case "open":
+	case "open", "stand-in":
 		return []draw{r.nonce(u, sent)}, true
 	case "seal-secrets":
 		secrets := draw{purpose: "ML-KEM secret", bound: powerOfTwo(256)}

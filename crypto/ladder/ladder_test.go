@@ -256,6 +256,9 @@ func TestAnyFlagsKeepTheCap(t *testing.T) {
 		histories := make([]string, positions)
 		d := ladder.NewDescent(positions, budget, 48)
 		for ; !d.Done(); steps++ {
+			if len(d.Chosen) == budget {
+				t.Fatalf("seed %d: flags are opened although the budget is full", seed)
+			}
 			density := cmp.Or(float64(seed%2)*float64(random.IntN(2))*0.9,
 				math.Pow(random.Float64(), float64(seed%50*8)))
 			d = d.Next(func(i int) bool {

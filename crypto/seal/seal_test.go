@@ -323,3 +323,31 @@ func TestTagger(t *testing.T) {
 		}
 	}
 }
+
+// Open would refuse other pairs even if only one of a box's two keys were secret. So check each key
+// by itself: the cipher's hides the plaintext, and the vector's keeps a guess from being confirmed.
+func TestBothKeysOfABoxUseTheWholeSecret(t *testing.T) {
+	var p Pair
+	vectors, ciphertexts := make(map[[32]byte]bool), make(map[string]bool)
+	for i := range len(p.secret) + 1 {
+		vectors[p.syntheticIV([]byte("plaintext"), nil)] = true
+		ciphertexts[string(p.aead([32]byte{}, nil).Seal(nil, make([]byte, 12), []byte("plaintext"), nil))] = true
+		p.secret[i%len(p.secret)]++
+	}
+	if len(vectors) != 33 || len(ciphertexts) != 33 {
+		t.Errorf("33 secrets give %d vectors and %d ciphertexts", len(vectors), len(ciphertexts))
+	}
+}
+
+func TestPairUsesTheWholeSharedSecret(t *testing.T) {
+	own := NewPrivateKey([32]byte{1, 2})
+	shared, err := own.key.ECDH(own.key.PublicKey())
+	if err != nil {
+		t.Fatal(err)
+	}
+	public := own.Public()
+	pair, err := NewPair(own, public)
+	if err != nil || pair.secret != Derive(shared, "riskprop/v1 pair", public[:], public[:]) {
+		t.Errorf("the pair's secret is not derived from the X25519 secret: %v", err)
+	}
+}

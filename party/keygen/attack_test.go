@@ -344,3 +344,29 @@ func runLast(log *partytest.Log, machines []*party.Machine, until string) error 
 	}
 	return nil
 }
+
+// Every byte of a party's fresh randomness must reach its first messages, or a repeated session
+// could have the same secrets by chance.
+func TestAllFreshRandomnessIsUsed(t *testing.T) {
+	c := newConsortium(t, 3, 1, 256)
+	var fresh [32]byte
+	own := make(map[string]bool)
+	for i := range fresh {
+		fresh[i] = 1
+		m, err := keygen.NewMachine(c.manifest, c.roster, c.ids[0], fresh)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for effect, err := range m.Ready() {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if effect.Op == party.Append && effect.Slot.To == effect.Slot.From {
+				own[string(effect.Data)] = true
+			}
+		}
+	}
+	if len(own) != len(fresh) {
+		t.Errorf("got %d different messages to itself, want %d", len(own), len(fresh))
+	}
+}

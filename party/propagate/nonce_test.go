@@ -7,6 +7,7 @@ import (
 	"math/big"
 	"testing"
 
+	"riskprop/crypto/sample"
 	"riskprop/party"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
@@ -63,5 +64,33 @@ func TestNonceNeedsTheShare(t *testing.T) {
 	}
 	if len(drawn) != 6 {
 		t.Errorf("%d different streams for three shares and two statements", len(drawn))
+	}
+}
+
+// A bank can have millions of ciphertexts, more than a test session can send. Every bit of a
+// ciphertext's number must enter its randomizer and its mask.
+func TestLargeNumbersHaveTheirOwnRandomness(t *testing.T) {
+	c := newConsortium(t, threeBanks(), 512)
+	const bits = 31
+	drawn := make(map[string]bool)
+	first := listener{onSend: func(s *party.Secrets) {
+		for bit := range bits {
+			number := 1<<bit - 1
+			drawn[sample.Bits(propagate.RandomizerStream(s, number), 128).String()] = true
+			drawn[propagate.MaskOf(s, c.keys[0].Key, number).String()] = true
+		}
+	}}
+	session := party.Session{Proto: schema.Propagate, ID: "run", Roster: c.roster}
+	m, err := party.NewMachine(session, c.ids[0], [32]byte{}, first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, err := range m.Ready() {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(drawn) != 2*bits {
+		t.Errorf("got %d different values, want %d", len(drawn), 2*bits)
 	}
 }
