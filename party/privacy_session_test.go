@@ -279,9 +279,9 @@ func (r *recording) setManifest(roster *schema.Roster) {
 }
 
 // readBooks sets r.ledgers. Bank 0's accounts all have different scores. The even ones pay bank 1,
-// the odd ones bank 2, and every tenth pays both. The other banks have a few accounts, which pay the
-// next of these banks. All payments recur in each period, and have the smallest amount, at which the
-// neighbourhood method does not scale the noise of an account with one edge.
+// the odd ones bank 2, and every tenth pays both. The other banks have a few accounts, which pay
+// the next of these banks. All payments recur in each period, and have the smallest amount, at
+// which the neighbourhood method does not scale the noise of an account with one edge.
 func (r *recording) readBooks(names []string) error {
 	const few = 8
 	accounts, payments := make([][]byte, r.banks), make([][]byte, r.banks)
