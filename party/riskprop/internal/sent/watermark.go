@@ -227,7 +227,7 @@ func (w *Watermark) lock() (unlock func(), err error) {
 		switch {
 		case errors.Is(err, store.ErrNoLocks):
 			w.noLocks.Do(func() {
-				w.member.Notify(client.Warning, "%v: never run two copies of this party, or move its state folder", err)
+				w.member.Notify(client.Warning, "%v: run only one copy of this party, or move its state folder", err)
 			})
 			return func() {}, nil
 		case !errors.Is(err, store.ErrLocked):
