@@ -9,6 +9,26 @@ import (
 	"riskprop/schema"
 )
 
+// threeMembers returns the identities of alice, bob and charlie, and their roster.
+func threeMembers(t *testing.T) ([]*Identity, *schema.Roster) {
+	t.Helper()
+	var ids []*Identity
+	var members []schema.Member
+	for i, name := range []string{"alice", "bob", "charlie"} {
+		id, err := NewIdentity(name, [32]byte{byte(i + 1)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids = append(ids, id)
+		members = append(members, id.Public())
+	}
+	roster, err := schema.NewRoster(members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ids, roster
+}
+
 // TestGrantIsOfOneSession checks that the session keys alice grants decrypt bob's messages to her
 // in that session only, and contain neither her signing key nor her seed.
 func TestGrantIsOfOneSession(t *testing.T) {
@@ -18,17 +38,8 @@ func TestGrantIsOfOneSession(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	var ids []*Identity
-	var members []schema.Member
-	for i, name := range []string{"alice", "bob", "charlie"} {
-		id, err := NewIdentity(name, [32]byte{byte(i + 1)})
-		must(err)
-		ids = append(ids, id)
-		members = append(members, id.Public())
-	}
+	ids, roster := threeMembers(t)
 	alice, bob := ids[0], ids[1]
-	roster, err := schema.NewRoster(members)
-	must(err)
 	keysOf := func(id *Identity, session Session) SessionKeys {
 		keys, err := NewSessionKeys(id, session, [32]byte{})
 		must(err)

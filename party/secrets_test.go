@@ -44,25 +44,6 @@ type protocolRound struct {
 
 func (r protocolRound) Plan() Plan { return Plan{Name: "first", Protocol: r.protocol} }
 
-// aliceAmongThree returns alice's identity and a session with two other members.
-func aliceAmongThree(t *testing.T) (*Identity, Session) {
-	t.Helper()
-	var alice *Identity
-	var members []schema.Member
-	for i, name := range []string{"charlie", "bob", "alice"} {
-		var err error
-		if alice, err = NewIdentity(name, [32]byte{byte(i + 1)}); err != nil {
-			t.Fatal(err)
-		}
-		members = append(members, alice.Public())
-	}
-	roster, err := schema.NewRoster(members)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return alice, Session{Proto: schema.Propagate, ID: "run", Roster: roster}
-}
-
 func TestIdentityUsesItsWholeSeed(t *testing.T) {
 	var seed [32]byte
 	identity := func() *Identity {
@@ -88,7 +69,8 @@ func TestIdentityUsesItsWholeSeed(t *testing.T) {
 func TestRootIsSecretAndFresh(t *testing.T) {
 	for protocol := uint8(schema.Protocol); schema.Speaks(int(protocol)); protocol++ {
 		t.Run(fmt.Sprint("protocol ", protocol), func(t *testing.T) {
-			id, session := aliceAmongThree(t)
+			ids, roster := threeMembers(t)
+			id, session := ids[0], Session{Proto: schema.Propagate, Roster: roster}
 			var input [32]byte
 			name := []byte("abc")
 			keys := func() SessionKeys {

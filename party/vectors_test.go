@@ -7,8 +7,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"riskprop/schema"
 )
 
 // TestSecretsVectors compares random streams and shared keys with known answers. They must never
@@ -73,19 +71,7 @@ func TestRandomnessIsRefreshed(t *testing.T) {
 // <member>") and label.
 func deriveVector(t *testing.T, row []string) string {
 	t.Helper()
-	var ids []*Identity
-	var members []schema.Member
-	for i, name := range []string{"alice", "bob", "charlie"} {
-		id, err := NewIdentity(name, [32]byte{byte(i + 1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		ids, members = append(ids, id), append(members, id.Public())
-	}
-	roster, err := schema.NewRoster(members)
-	if err != nil {
-		t.Fatal(err)
-	}
+	ids, roster := threeMembers(t)
 	var round, transcript, input int
 	if _, err := fmt.Sscan(row[3]+" "+row[4]+" "+row[5], &round, &transcript, &input); err != nil {
 		t.Fatal(err)

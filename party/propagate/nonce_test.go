@@ -27,33 +27,15 @@ func (l listener) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(func(party.Chunk, error) bool) {}
 }
 
-// TestNonceNeedsTheShare checks that proof nonces cannot be derived from the session secrets alone.
-// Otherwise an auditor who is granted those secrets could recover the party's key share from a
-// proof.
-func TestNonceNeedsTheShare(t *testing.T) {
+// withSecrets calls use with alice's secrets in round 0 of a session.
+func withSecrets(t *testing.T, use func(*party.Secrets)) {
+	t.Helper()
 	roster, ids, err := partytest.Identities("alice", "bob", "charlie")
 	if err != nil {
 		t.Fatal(err)
 	}
-	drawn := make(map[string]bool)
-	read := func(stream io.Reader) []byte {
-		out := make([]byte, 32)
-		if _, err := io.ReadFull(stream, out); err != nil {
-			t.Fatal(err)
-		}
-		return out
-	}
-	first := listener{onSend: func(s *party.Secrets) {
-		for share := range int64(3) {
-			one, again := read(propagate.NonceStream(s, big.NewInt(share), [32]byte{1})), read(propagate.NonceStream(s, big.NewInt(share), [32]byte{1}))
-			if !bytes.Equal(one, again) {
-				t.Error("a replay with the share draws other numbers")
-			}
-			drawn[string(one)] = true
-			drawn[string(read(propagate.NonceStream(s, big.NewInt(share), [32]byte{2})))] = true
-		}
-	}}
-	m, err := party.NewMachine(party.Session{Proto: schema.Propagate, ID: "run", Roster: roster}, ids[0], [32]byte{}, first)
+	session := party.Session{Proto: schema.Propagate, ID: "run", Roster: roster}
+	m, err := party.NewMachine(session, ids[0], [32]byte{}, listener{onSend: use})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,6 +44,30 @@ func TestNonceNeedsTheShare(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// TestNonceNeedsTheShare checks that proof nonces cannot be derived from the session secrets alone.
+// Otherwise an auditor who is granted those secrets could recover the party's key share from a
+// proof.
+func TestNonceNeedsTheShare(t *testing.T) {
+	drawn := make(map[string]bool)
+	read := func(stream io.Reader) []byte {
+		out := make([]byte, 32)
+		if _, err := io.ReadFull(stream, out); err != nil {
+			t.Fatal(err)
+		}
+		return out
+	}
+	withSecrets(t, func(s *party.Secrets) {
+		for share := range int64(3) {
+			one, again := read(propagate.NonceStream(s, big.NewInt(share), [32]byte{1})), read(propagate.NonceStream(s, big.NewInt(share), [32]byte{1}))
+			if !bytes.Equal(one, again) {
+				t.Error("a replay with the share draws other numbers")
+			}
+			drawn[string(one)] = true
+			drawn[string(read(propagate.NonceStream(s, big.NewInt(share), [32]byte{2})))] = true
+		}
+	})
 	if len(drawn) != 6 {
 		t.Errorf("%d different streams for three shares and two statements", len(drawn))
 	}
@@ -73,23 +79,13 @@ func TestLargeNumbersHaveTheirOwnRandomness(t *testing.T) {
 	c := newConsortium(t, threeBanks(), 512)
 	const bits = 31
 	drawn := make(map[string]bool)
-	first := listener{onSend: func(s *party.Secrets) {
+	withSecrets(t, func(s *party.Secrets) {
 		for bit := range bits {
 			number := 1<<bit - 1
 			drawn[sample.Bits(propagate.RandomizerStream(s, number), 128).String()] = true
 			drawn[propagate.MaskOf(s, c.keys[0].Key, number).String()] = true
 		}
-	}}
-	session := party.Session{Proto: schema.Propagate, ID: "run", Roster: c.roster}
-	m, err := party.NewMachine(session, c.ids[0], [32]byte{}, first)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, err := range m.Ready() {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	})
 	if len(drawn) != 2*bits {
 		t.Errorf("got %d different values, want %d", len(drawn), 2*bits)
 	}

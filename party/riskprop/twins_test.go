@@ -3,6 +3,7 @@ package riskprop
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"sync"
 	"testing"
@@ -10,7 +11,6 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
-	"riskprop/schema"
 )
 
 // pausedTwin starts a second copy of alice with the same state folder, on the current log, and
@@ -43,24 +43,6 @@ func (b *banks) pausedTwin(t *testing.T, ctx context.Context, file string, onSen
 	}
 }
 
-// stopBefore runs the session in file, and stops each party at its first write in round.
-func (b *banks) stopBefore(t *testing.T, file string, round int) {
-	t.Helper()
-	stop := errors.New("stop")
-	b.hook = func(step mem.Step) error {
-		if slot, _ := schema.ParseSubject(step.Subject); step.Op == mem.Append && slot.Round == round {
-			return stop
-		}
-		return nil
-	}
-	for name, a := range b.runParties(t, t.Context(), b.forAll(file), nil) {
-		if !errors.Is(a.err, stop) {
-			t.Fatalf("%s: %v", name, a.err)
-		}
-	}
-	b.hook = nil
-}
-
 // The servers show two running copies of alice different histories. Once one copy has reached round
 // 1 or a later round, the other must write nothing in round 1.
 func TestTwinOnAnotherHistoryWritesNothing(t *testing.T) {
@@ -68,7 +50,7 @@ func TestTwinOnAnotherHistoryWritesNothing(t *testing.T) {
 		for _, reached := range []int{1, 3} {
 			b := newBanks(t)
 			b.write(t, "run.yaml", testAlerts)
-			b.stopBefore(t, file, 1)
+			b.interrupt(t, file, "risk.*.*.1.*.*.*")
 			b.remove(t, "*.watermark") // as if no party had begun round 1 yet
 			fork := b.store
 			before := len(fork.Records())
@@ -78,7 +60,7 @@ func TestTwinOnAnotherHistoryWritesNothing(t *testing.T) {
 			b.store = mem.NewStore()
 			// Round 0 of a propagation has no fresh randomness, so the histories need other data.
 			b.writeData(t, "charlie", "acc-c2,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
-			b.stopBefore(t, file, reached)
+			b.interrupt(t, file, fmt.Sprintf("risk.*.*.%d.*.*.*", reached))
 			err := finish().err
 			cancel()
 			if written := len(fork.Records()) - before; written != 0 {
