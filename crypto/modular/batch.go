@@ -1,6 +1,7 @@
 package modular
 
 import (
+	"crypto/subtle"
 	"iter"
 	"runtime"
 	"sync"
@@ -22,6 +23,9 @@ const chunksPerWorker = 8
 // spread splits [0, n) into chunks and calls work once on each of up to GOMAXPROCS goroutines,
 // including the caller's. The calls share an iterator that yields each chunk once. All chunks but
 // the last have at least grain elements, so no goroutine is started if n <= grain.
+//
+// The calls run with Arm's data-independent timing enabled, so all arithmetic on secrets must go
+// through spread.
 func spread(n, grain int, work func(chunks iter.Seq2[int, int])) {
 	workers := runtime.GOMAXPROCS(0)
 	size := max(grain, ceilDiv(n, workers*chunksPerWorker))
@@ -35,14 +39,16 @@ func spread(n, grain int, work func(chunks iter.Seq2[int, int])) {
 			}
 		}
 	}
-	var group sync.WaitGroup
-	for range min(workers, count) - 1 {
-		group.Go(func() { work(chunks) })
-	}
-	if count > 0 {
-		work(chunks)
-	}
-	group.Wait()
+	subtle.WithDataIndependentTiming(func() { // new goroutines inherit the mode
+		var group sync.WaitGroup
+		for range min(workers, count) - 1 {
+			group.Go(func() { work(chunks) })
+		}
+		if count > 0 {
+			work(chunks)
+		}
+		group.Wait()
+	})
 }
 
 // each calls work in parallel for every i in [0, n). Each call receives a worker with enough free

@@ -31,13 +31,14 @@
 //
 // # Backends
 //
-// There are four backends, which give identical results. One is chosen when the package is first
+// There are five backends, which give identical results. One is chosen when the package is first
 // used; see [Path].
 //
 //   - ifma multiplies eight residues at once (AVX512-IFMA, 52-bit digits).
 //   - avx2 multiplies four residues at once (VPMULUDQ, on the halves of 56-bit digits). It falls
 //     back to the next available backend for non-square moduli of more than 6,888 bits.
 //   - adx multiplies one residue at a time (MULX, ADCX and ADOX, 64-bit digits).
+//   - a64 multiplies one residue at a time (arm64, 64-bit digits).
 //   - portable multiplies one residue at a time, in Go. It runs on all machines.
 //
 // Each backend has its own kernels: the functions that multiply, square and select. The algorithms
@@ -60,10 +61,11 @@
 // the number of windows follows from a public bound, and the final subtraction is masked.
 //
 // This holds on all backends, provided that the processor's 64-bit multiplication is constant-time
-// and, for the portable backend, that the compiler adds no branches; see [math/bits]. However, a
-// [math/big.Int] has no leading zeros, so wherever one is passed in or returned, its length can be
-// observed. Also, [ExpBatch] checks and reduces its bases in variable time. Scratch memory is not
-// erased.
+// and, for the code in Go, that the compiler adds no branches; see [math/bits]. Arm guarantees
+// constant-time multiplication only in its data-independent timing mode (DIT), so these functions
+// enable that mode on processors that have it. However, a [math/big.Int] has no leading zeros, so
+// wherever one is passed in or returned, its length can be observed. Also, [ExpBatch] checks and
+// reduces its bases in variable time. Scratch memory is not erased.
 //
 // The running time of [Vector.MultiExp] depends on its weights, so they must be public unless
 // nobody else can observe the machine. [Vector.Inverse], [Vector.NonUnit], [JacobiBatch] and

@@ -170,13 +170,16 @@ func TestChooseBackend(t *testing.T) {
 		{"avx2", "adx portable", "not supported by this build or CPU"},
 		{"auto", "adx portable", "adx"},
 		{"", "portable", "portable"},
+		{"", "a64 portable", "a64"},
+		{"portable", "a64 portable", "portable"},
+		{"a64", "adx portable", "not supported by this build or CPU"},
 		{"portable", "ifma adx portable", "portable"},
 		{"adx", "ifma adx portable", "adx"},
 		{"ifma", "ifma adx portable", "ifma"},
 		{"adx", "ifma portable", "not supported by this build or CPU"},
 		{"ifma", "adx portable", "not supported by this build or CPU"},
-		{"fast", "ifma adx portable", `RISKPROP_MODULAR="fast": want auto, ifma, avx2, adx or portable`},
-		{"big", "ifma adx portable", `RISKPROP_MODULAR="big": want auto, ifma, avx2, adx or portable`},
+		{"fast", "ifma adx portable", `RISKPROP_MODULAR="fast": want auto, ifma, avx2, adx, a64 or portable`},
+		{"big", "ifma adx portable", `RISKPROP_MODULAR="big": want auto, ifma, avx2, adx, a64 or portable`},
 		{"ADX", "ifma adx portable", "want auto"},
 	} {
 		var engines []*engine

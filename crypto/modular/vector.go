@@ -8,8 +8,8 @@ import (
 // Vector is an immutable sequence of residues of one [Ring], stored contiguously in Montgomery
 // form. The size of a residue depends on the backend:
 //
-//   - adx and portable round the modulus length up to a multiple of 64 bits, plus up to two words
-//     if the modulus is a square.
+//   - adx, a64 and portable round the modulus length up to a multiple of 64 bits, plus up to two
+//     words if the modulus is a square.
 //   - ifma adds a few spare bits, rounds up to a multiple of 520 bits (1,040 for a square), and
 //     stores 52-bit digits in 64-bit words: 640 bytes for a 4,096-bit modulus.
 //   - avx2 stores 56-bit digits: 592 bytes for a 4,096-bit modulus.

@@ -65,7 +65,7 @@ an error only if files remain unwritten or undeleted.
 | Variable | Effect |
 |---|---|
 | 'RISKPROP_CONFIG' | The default for '--config' in commands that need a party's configuration. If it is unset, they use 'config.yaml' in the current folder, if present. Ignored by 'server', by 'check' of a folder, by 'audit' or 'replay' of a file without '--as', and by 'audit sessions' with '--evidence' and '--consortium'. |
-| 'RISKPROP_MODULAR' | The modular arithmetic: 'auto' (default: the fastest available), 'ifma' (AVX-512 IFMA), 'avx2', 'adx' (MULX and ADX) or 'portable' (pure Go). It affects speed, not results. A value that the machine does not support is an error. |
+| 'RISKPROP_MODULAR' | The modular arithmetic: 'auto' (default: the fastest available), 'ifma' (AVX-512 IFMA), 'avx2', 'adx' (MULX and ADX), 'a64' (arm64) or 'portable' (pure Go). It affects speed, not results. A value that the machine does not support is an error. |
 | 'NATS_CONTEXT', 'NATS_CREDS' and others | The login and other settings of the 'nats' CLI; see [variables and contexts](nats.md#variables-and-contexts). |
 | 'HTTPS_PROXY', 'NO_PROXY' | The proxy for connections to the servers; see [firewalls and proxies](nats.md#firewalls-and-proxies). |
 | 'GOMAXPROCS', 'GOMEMLIMIT' | The Go runtime limits on processors and memory. |

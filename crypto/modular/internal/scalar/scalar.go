@@ -1,7 +1,7 @@
 // Package scalar implements Montgomery arithmetic on one residue at a time, with 64-bit digits. It
-// has two kernels, which give identical results. [ADX] is written in assembly and uses the MULX,
-// ADCX and ADOX instructions, available on amd64 since about 2015. [Portable] is pure Go and runs
-// anywhere.
+// has three kernels, which give identical results. [ADX] is written in assembly and uses the MULX,
+// ADCX and ADOX instructions, available on amd64 since about 2015. [A64] is assembly for all arm64
+// processors. [Portable] is pure Go and runs anywhere.
 //
 // For a modulus of n digits, a residue consists of n words, least significant first, and
 // R = 2^(64n). Any n words are a valid residue: operands and results only have to be below R, not
@@ -30,7 +30,7 @@ func Digits(bits int) int { return (bits + DigitBits - 1) / DigitBits }
 // Scratch returns the number of words of working memory that Mul and Sqr need for n digits.
 func Scratch(n int) int { return 4 * n }
 
-// Kernel is an implementation of Montgomery arithmetic, returned by [ADX] or [Portable].
+// Kernel is an implementation of Montgomery arithmetic, returned by [ADX], [A64] or [Portable].
 type Kernel struct {
 	// multiply sets t to x·y, and square sets t to x². The operands have n digits and t has 2n.
 	// work is working memory of 2n words.

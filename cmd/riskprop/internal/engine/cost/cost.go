@@ -72,7 +72,8 @@ func Server(accounts int) int64 { return int64(accounts) * (64 << 20) }
 // has no session to time.
 //
 // The values are rough fits to bench runs with varying --iterations and --transactions. For the
-// ifma and portable backends, they are scaled by operation counts.
+// ifma and portable backends, they are scaled by operation counts. The a64 backend has not been
+// timed, and gets the values of portable.
 type Speed struct{ Account, Update, Edge float64 }
 
 // SpeedOf returns the speed of the named arithmetic backend of package modular.
