@@ -60,6 +60,9 @@ func (b Bank) hiddenDir(m Month, purpose string) string {
 // hold the month's lock and call [Bank.Settle] afterwards.
 func (b Bank) Replace(m Month, with string) error {
 	dir := b.DataDir(m)
+	if err := disk.CheckClosed(dir, with); err != nil {
+		return err
+	}
 	if err := os.Rename(dir, b.hiddenDir(m, replacedFolder)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -129,6 +132,9 @@ func moveAside(path string, moved Moved) error {
 	free := freePath(path)
 	if free == path {
 		return nil
+	}
+	if err := disk.CheckClosed(path); err != nil {
+		return err
 	}
 	if err := os.Rename(path, free); err != nil {
 		return err
