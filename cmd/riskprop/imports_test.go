@@ -93,7 +93,7 @@ func importRules() []importRule {
 
 		// The library built on the core packages above, lowest layer first.
 		{"party/dates", shell, "", std},
-		{"party/export", shell, "party/config", std},
+		{"party/export", shell, "party/config bus/disk", std},
 		{"party/internal/store", shell, "bus/disk schema party/dates party/internal/step", std},
 		{"party/human", shell, "", std},
 		{"party/internal/behaviour", shell, "", std},

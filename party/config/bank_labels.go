@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 
+	"riskprop/bus/disk"
 	"riskprop/party/dates"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
@@ -150,6 +151,7 @@ func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) 
 	if isTable(labels.Data) {
 		return s.readTable(labels.Name, f)
 	}
+	labels.Data = disk.DecodeUTF16(labels.Data)
 	return ledger.ReadJournal(labels, f), nil
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"riskprop/bus/disk"
 	"riskprop/party/dates"
 )
 
@@ -152,7 +153,7 @@ func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 		if err != nil {
 			return nil, err
 		}
-		data = plainText(data)
+		data = plainText(disk.DecodeUTF16(data))
 		if name == caSection {
 			data = certificatesIn(data)
 		}

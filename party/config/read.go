@@ -7,6 +7,8 @@ import (
 	"io"
 	"os"
 	"syscall"
+
+	"riskprop/bus/disk"
 )
 
 // readFile reads a regular file or pipe of at most 64 KiB. If check is non-nil, it is called first
@@ -15,10 +17,11 @@ func readFile(path string, check func(os.FileInfo) error) ([]byte, error) {
 	return readUpTo(path, maxFile, check)
 }
 
-// readPublic reads a non-secret file. The size limit is maxInvitation for invitations and maxFile
-// otherwise.
+// readPublic reads a non-secret text file, and converts UTF-16 to UTF-8. The size limit is
+// maxInvitation for invitations and maxFile otherwise.
 func readPublic(path string) ([]byte, error) {
 	data, err := ReadFile(path, maxInvitation)
+	data = disk.DecodeUTF16(data)
 	if len(data) > maxFile && !isInvitation(data) {
 		return readFile(path, nil) // reread to produce the size limit error
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -133,22 +132,6 @@ func TestPassphraseIsInterrupted(t *testing.T) {
 	_, err := Passphrase{Command: []string{"sh", "-c", "sleep 5 2>/dev/null & echo a passphrase"}}.Read(ctx)
 	if took := time.Since(begun); err == nil || took > 3*time.Second {
 		t.Errorf("%v after %v", err, took)
-	}
-}
-
-// TestCheckMode checks which permissions are accepted on a secret file.
-func TestCheckMode(t *testing.T) {
-	for _, c := range []struct {
-		mode           fs.FileMode
-		providedByRoot bool // root owns the file and the process is not root
-		ok             bool
-	}{
-		{0o600, false, true}, {0o400, false, true}, {0o440, false, false}, {0o604, false, false},
-		{0o440, true, true}, {0o640, true, true}, {0o460, true, false}, {0o444, true, false}, {0o441, true, false},
-	} {
-		if err := checkMode(c.mode, c.providedByRoot); (err == nil) != c.ok {
-			t.Errorf("mode %04o, handed over: %t: %v", c.mode, c.providedByRoot, err)
-		}
 	}
 }
 

@@ -34,12 +34,12 @@ func isEncrypted(data []byte) bool {
 }
 
 // encrypt encrypts plaintext with passphrase, using scrypt cost 2^work, and returns an armored age
-// file.
+// file. Typing the passphrase opens the file, even if the passphrase was read from UTF-16.
 func encrypt(plaintext, passphrase []byte, work int) ([]byte, error) {
 	if err := checkPassphrase(passphrase); err != nil {
 		return nil, err
 	}
-	recipient, err := age.NewScryptRecipient(string(passphrase))
+	recipient, err := age.NewScryptRecipient(string(asTyped(passphrase)))
 	if err != nil {
 		return nil, err
 	}
@@ -71,12 +71,17 @@ func decrypt(file string, data, passphrase []byte) ([]byte, error) {
 	if err := checkPassphrase(passphrase); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	identity, err := age.NewScryptIdentity(string(passphrase))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+	// Releases up to 0.6.0 encrypted with the undecoded bytes of a passphrase file, so try both.
+	var identities []age.Identity
+	for _, candidate := range slices.Compact([]string{string(asTyped(passphrase)), string(passphrase)}) {
+		identity, err := age.NewScryptIdentity(candidate)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		identity.SetMaxWorkFactor(maxWorkFactor)
+		identities = append(identities, identity)
 	}
-	identity.SetMaxWorkFactor(maxWorkFactor)
-	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(data)), identity)
+	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(data)), identities...)
 	if mismatch, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
 		if slices.Equal(mismatch.StanzaTypes, []string{"scrypt"}) {
 			return nil, fmt.Errorf("%s: wrong passphrase", file)

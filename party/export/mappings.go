@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 
+	"riskprop/bus/disk"
 	"riskprop/party/config"
 )
 
@@ -28,7 +29,7 @@ func StrayMappings(dir, inUse string) (warnings []string) {
 		file := filepath.Join(dir, name)
 		text, _ := config.ReadFile(file, limit)
 		used, _ := config.ReadFile(inUse, limit)
-		if mappingKey.Match(text) && !bytes.Equal(text, used) {
+		if mappingKey.Match(disk.DecodeUTF16(text)) && !bytes.Equal(text, used) {
 			warnings = append(warnings, fmt.Sprintf("%q is not applied, since it is inside an export: "+
 				"if tables need its layout, add it under sources in the active mapping", file))
 		}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/term"
 
@@ -35,7 +37,12 @@ func (u *UI) KnownPassphrase(ctx context.Context, from config.Passphrase, name s
 // must wipe the result.
 func (u *UI) NewPassphrase(ctx context.Context, file, name string) ([]byte, error) {
 	if file != "" {
-		return config.Passphrase{File: file}.ReadNew(ctx)
+		passphrase, err := config.Passphrase{File: file}.ReadNew(ctx)
+		if flaw := untypable(passphrase); flaw != "" {
+			u.Warn("the passphrase in %s %s, so typing its words will not open %s: "+
+				"keep that file, or correct it and start again", file, flaw, name)
+		}
+		return passphrase, err
 	}
 	first, err := readTerminal(ctx, u, "New passphrase for "+name)
 	if err != nil {
@@ -55,6 +62,19 @@ func (u *UI) NewPassphrase(ctx context.Context, file, name string) ([]byte, erro
 		return nil, err
 	}
 	return first, nil
+}
+
+// untypable describes a part of a passphrase that its author is unlikely to know about, or returns
+// "". The echo command of cmd.exe, for example, writes an old code page and often a trailing space.
+// Such passphrases are not rejected, because a file of random bytes is a good passphrase.
+func untypable(passphrase []byte) string {
+	switch {
+	case !utf8.Valid(passphrase) || bytes.ContainsFunc(passphrase, unicode.IsControl):
+		return "is not UTF-8 text"
+	case len(bytes.TrimSpace(passphrase)) < len(passphrase):
+		return "begins or ends with a space"
+	}
+	return ""
 }
 
 // readTerminal prompts for a passphrase with echo disabled. If ctx is cancelled, it restores the

@@ -174,7 +174,7 @@ func (j *joiner) accept() error {
 	if err := replaceFile(filepath.Join(filepath.Dir(j.file), acceptedFile), j.invitation.Marshal()); err != nil {
 		return err
 	}
-	text, removed := j.rewriteConfig(old)
+	text, removed := j.rewriteConfig(disk.DecodeUTF16(old))
 	_, statErr := os.Stat(j.party.Consortium)
 	if j.party, err = config.ParseParty(j.file, text); err != nil {
 		return fmt.Errorf("cannot update the configuration: put each key on its own line (%w)", err)

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"riskprop/bus/disk"
+
 	"github.com/nats-io/nkeys"
 )
 
@@ -31,10 +33,10 @@ func readViewer(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	key := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+	key := strings.TrimSpace(strings.TrimPrefix(string(disk.DecodeUTF16(text)), "\ufeff"))
 	if !nkeys.IsValidPublicUserKey(key) { // the value may be a secret seed, so keep it out of the error
 		return "", fmt.Errorf("%s:1: expected a user's public key, which begins with U: "+
-			"write the output of nats auth nkey show there, in UTF-8, or remove the file", path)
+			"write the output of nats auth nkey show there, or remove the file", path)
 	}
 	return key, nil
 }

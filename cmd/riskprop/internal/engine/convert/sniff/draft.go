@@ -53,14 +53,36 @@ func isMappable(text string) bool {
 		!strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-var plainScalar = regexp.MustCompile(`^\pL([\pL\d_ ./-]*[\pL\d])?$`)
+var plainScalar = regexp.MustCompile(`^[[:alpha:]]([\w ./-]*[[:alnum:]])?$`)
 
-// scalar formats text, which must satisfy isMappable, as a YAML scalar.
+// scalar formats text, which must satisfy isMappable, as a YAML scalar. The result is ASCII,
+// because Windows PowerShell garbles all other characters when it redirects the draft to a file.
 func scalar(text string) string {
 	if plainScalar.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text
 	}
-	return strconv.Quote(text)
+	return strconv.QuoteToASCII(text)
+}
+
+var quotedScalar = regexp.MustCompile(`"(\\.|[^"\\])*"`)
+
+// explainEscapes appends a comment to each line of a draft that shows a value only with escapes. The
+// comment has the value as it is spelled in the table.
+func explainEscapes(draft string) string {
+	lines := strings.Split(draft, "\n")
+	for i, line := range lines {
+		var values []string
+		for _, quoted := range quotedScalar.FindAllString(line, -1) {
+			value, _ := strconv.Unquote(quoted) // text in a comment need not be a valid scalar
+			if isMappable(value) && !strings.Contains(line, strconv.Quote(value)) {
+				values = append(values, strconv.Quote(value))
+			}
+		}
+		if values != nil {
+			lines[i] += " # " + strings.Join(values, ", ")
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 func sequence(texts []string) string {

@@ -40,7 +40,7 @@ func SuggestMapping(paths []string, own string) (string, error) {
 		d.sources(payments, own)
 	}
 	d.accounts(lists, own)
-	return strings.TrimSuffix(d.text.String(), "\n"), nil
+	return explainEscapes(strings.TrimSuffix(d.text.String(), "\n")), nil
 }
 
 // single drafts a mapping for transaction tables that share one layout.
