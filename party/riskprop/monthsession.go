@@ -137,14 +137,18 @@ func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 		suspects = append(suspects, "Missing: "+human.List(missing)+".")
 	}
 	if suspects == nil {
-		suspects = []string{"No input is newer or missing, so one of these was replaced by an older version: " +
+		suspects = []string{"No input is newer or missing, but one of these may be an older version: " +
 			human.List(w.inputs.WrittenSince(time.Time{}, w.record)) + "."}
 	}
+	remedy := "Restore all inputs as they were then and run riskprop monthly again"
+	if inputs.HasModelScores(w.files().DataDir(w.month)) {
+		suspects = append(suspects, "Learned scores can also differ on another kind of processor or release.")
+		remedy += " with the original kind of processor and release"
+	}
 	// %.0w wraps ErrInput but omits its message, which is about records and manifests.
-	return fmt.Errorf("%.0w%s started %s at %s with different data. "+
-		"%s Restore all inputs as they were then and run riskprop monthly again, or %s",
+	return fmt.Errorf("%.0w%s started %s at %s with different data. %s %s, or %s",
 		party.ErrInput, w.Config.Name, session, begun.UTC().Format(human.Time),
-		strings.Join(suspects, " "), w.repeatAdvice())
+		strings.Join(suspects, " "), remedy, w.repeatAdvice())
 }
 
 func (w *monthWork) recordResults(session string) error {

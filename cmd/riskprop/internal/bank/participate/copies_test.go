@@ -163,6 +163,9 @@ func TestRestoredBank(t *testing.T) {
 						if !strings.Contains(reason, named) || strings.Contains(reason, c.other) {
 							t.Errorf("it should name %s, and not %s: %s", named, c.other, reason)
 						}
+						if !strings.Contains(reason, "processor") {
+							t.Errorf("it should say that learned scores depend on the processor: %s", reason)
+						}
 					}
 				})
 				l.write(c.input, then)
