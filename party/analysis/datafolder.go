@@ -21,7 +21,11 @@ func DataFolder(scores string) (string, error) {
 	if run.DataFolder == "" {
 		return "", fmt.Errorf("the run in %s does not record its data folder: specify it with --data", dir)
 	}
-	data := store.KeptFor(filepath.Join(dir, filepath.FromSlash(run.DataFolder)), run.Session)
+	data := filepath.FromSlash(run.DataFolder)
+	if !filepath.IsAbs(data) {
+		data = filepath.Join(dir, data)
+	}
+	data = store.KeptFor(data, run.Session)
 	if _, err := os.Stat(data); errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("cannot find the data for the run in %s at %s: specify the folder with --data",
 			dir, human.Printable(data))
@@ -30,16 +34,20 @@ func DataFolder(scores string) (string, error) {
 }
 
 // relativePath returns the path from one folder to another, which stays valid if both move
-// together. It returns "" if a folder is unknown, or if there is no such path.
+// together. It returns "" if a folder is unknown, and an absolute path if they are on different
+// drives.
 func relativePath(from, to string) string {
 	if from == "" || to == "" {
 		return ""
 	}
 	base, baseErr := filepath.Abs(from)
 	target, targetErr := filepath.Abs(to)
-	path, err := filepath.Rel(base, target)
-	if errors.Join(baseErr, targetErr, err) != nil {
+	if errors.Join(baseErr, targetErr) != nil {
 		return ""
+	}
+	path, err := filepath.Rel(base, target)
+	if err != nil {
+		path = target
 	}
 	return filepath.ToSlash(path)
 }

@@ -69,7 +69,7 @@ type Run struct {
 	Absent []string `json:"absent,omitempty"` // members that did not take part this month
 	Local  *Local   `json:"local,omitempty"`  // details of a local report; nil for other runs
 
-	DataFolder string `json:"data_folder,omitempty"` // slash-separated path, relative to the run's folder
+	DataFolder string `json:"data_folder,omitempty"` // slash-separated path, relative to the run's folder if possible
 }
 
 // marshal returns the text of run.json.

@@ -81,7 +81,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 		a.Hooks.Notify(client.Remark, "the audit does not need them: "+
 			"in some rounds, the banks withhold their parts until all have signed")
 	}
-	text := fmt.Sprintf("Wrote %s: check it with riskprop audit --file %s", file, file)
+	text := fmt.Sprintf("Wrote %s: check it with riskprop audit --file %s", file, human.ShellWord(file))
 	if first := found[0]; alone && first.KeySession().ID != "" {
 		text += fmt.Sprintf(" --file KEYS, where KEYS is a file that has the key generation %s", first.KeySession().ID)
 	}

@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/signal"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -62,7 +63,11 @@ func Main() {
 	signal.Ignore(syscall.SIGHUP)  // only the server command handles SIGHUP
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // let a second signal kill the process
-	os.Exit(Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
+	args := os.Args[1:]
+	if runtime.GOOS == "windows" {
+		args = expandWildcards(args)
+	}
+	os.Exit(Run(ctx, args, os.Stdout, os.Stderr))
 }
 
 // ambiguousAmount matches a flag whose value looks like 1.500. That is parsed as 1.5, but the user

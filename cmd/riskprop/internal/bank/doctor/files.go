@@ -65,7 +65,7 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		return
 	}
 	if folder := filepath.Dir(c.party.Identity); writableByOthers(folder) {
-		c.warn("identity", "chmod 700 "+folder,
+		c.warn("identity", "chmod 700 "+human.ShellWord(folder),
 			"other users of this machine can write to %s and could replace %s", folder, c.party.Identity)
 		return
 	}
@@ -142,9 +142,9 @@ func (c *checker) checkData() {
 		l.Warnings = []string{"sessions with version: 2 reject this data: " + refused.Error()}
 	}
 	if err != nil {
-		flags := "--config " + c.config
+		flags := "--config " + human.ShellWord(c.config)
 		if c.session != "" {
-			flags += " --session " + c.session
+			flags += " --session " + human.ShellWord(c.session)
 		}
 		c.report("data", "fix the file: riskprop check "+flags+" lists its problems", err)
 		return
@@ -321,6 +321,9 @@ const hasModes = runtime.GOOS != "windows"
 func (c *checker) checkPrivate(check, folder string) {
 	info, err := os.Stat(folder)
 	switch {
+	case errors.Is(err, fs.ErrNotExist) && !hasModes:
+		c.ok(check, "%s does not exist yet: it will inherit the access list of its parent", folder)
+		return
 	case errors.Is(err, fs.ErrNotExist):
 		c.ok(check, "%s does not exist yet: it will be created with owner-only access", folder)
 		return
@@ -334,7 +337,7 @@ func (c *checker) checkPrivate(check, folder string) {
 		c.ok(check, "%s is a folder; its access list is not checked", folder)
 		return
 	case info.Mode().Perm()&0o077 != 0:
-		c.warn(check, "chmod 700 "+folder,
+		c.warn(check, "chmod 700 "+human.ShellWord(folder),
 			"other users of this machine have access to %s (mode %04o)", folder, info.Mode().Perm())
 		return
 	}

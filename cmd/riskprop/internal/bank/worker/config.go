@@ -18,6 +18,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
+	"riskprop/party/human"
 )
 
 //go:embed workers.conf.tmpl
@@ -54,9 +55,10 @@ func (o ConfigOptions) Run(u *ui.UI) error {
 	}
 	path := func(name string) string { return filepath.Join(out, name) }
 	u.Say("Start the server, which needs workers.conf and the three .pem files, on %s:", o.Host)
-	u.Say("  riskprop server --config %s", filepath.Join(cmp.Or(o.Home, out), "workers.conf"))
+	u.Say("  riskprop server --config %s", human.ShellWord(filepath.Join(cmp.Or(o.Home, out), "workers.conf")))
 	u.Say("Start a worker on each machine, with ca.pem and worker.nk:")
-	u.Say("  riskprop worker --server tls://%s --ca %s --credentials %s", address, path("ca.pem"), path("worker.nk"))
+	u.Say("  riskprop worker --server tls://%s --ca %s --credentials %s",
+		address, human.ShellWord(path("ca.pem")), human.ShellWord(path("worker.nk")))
 	u.Say("Add to the party's configuration:")
 	u.Say("  workers:\n    servers: [%q]\n    ca: %s\n    credentials: %s",
 		"tls://"+address, path("ca.pem"), path("party.nk"))
@@ -69,10 +71,7 @@ func (o ConfigOptions) Run(u *ui.UI) error {
 }
 
 func (o ConfigOptions) files(address string) ([]disk.File, error) {
-	home, err := filepath.Abs(cmp.Or(o.Home, string(o.Out)))
-	if err != nil {
-		return nil, err
-	}
+	home := cmp.Or(o.Home, string(o.Out))
 	ca, pairs, err := certificate.Development([]string{o.Host}, time.Now())
 	if err != nil {
 		return nil, err
@@ -92,8 +91,8 @@ func (o ConfigOptions) files(address string) ([]disk.File, error) {
 	var conf bytes.Buffer
 	err = template.Must(template.New("").Parse(serverTemplate)).Execute(&conf, map[string]string{
 		"Listen": listen, "Address": address, "Party": party, "Worker": worker,
-		"Cert": filepath.Join(home, "server.pem"), "Key": filepath.Join(home, "server-key.pem"),
-		"CA": filepath.Join(home, "ca.pem")})
+		"Cert": flags.ServerPath(home, "server.pem"), "Key": flags.ServerPath(home, "server-key.pem"),
+		"CA": flags.ServerPath(home, "ca.pem")})
 	return []disk.File{
 		{Path: "workers.conf", Data: conf.Bytes(), Mode: disk.Secret},
 		{Path: "server.pem", Data: pairs[0].Cert, Mode: disk.Public},

@@ -34,3 +34,15 @@ func (f *Folder) UnmarshalText(text []byte) error {
 func (f Folder) Results(defaultDir string) disk.Output {
 	return disk.Output{Dir: cmp.Or(string(f), defaultDir), New: f != "", Private: true}
 }
+
+// ServerPath joins elements into an absolute path for a server's configuration. It uses slashes,
+// which all systems accept. A path that starts with a slash gets no drive letter on Windows, so that
+// a Windows desktop can configure a Linux server.
+func ServerPath(elements ...string) string {
+	path := filepath.Join(elements...)
+	absolute, err := filepath.Abs(path)
+	if err == nil && !strings.HasPrefix(filepath.ToSlash(path), "/") {
+		path = absolute
+	}
+	return filepath.ToSlash(path)
+}

@@ -15,16 +15,20 @@
 package ui
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/rs/zerolog"
 )
@@ -54,7 +58,7 @@ func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
 	if file, ok := stdout.(*os.File); ok {
 		info, err := file.Stat()
 		// The null device is also a character device, but treating it as a terminal is harmless.
-		u.isTerminal = err == nil && info.Mode()&fs.ModeCharDevice != 0
+		u.isTerminal = err == nil && info.Mode()&fs.ModeCharDevice != 0 && enableEscapes(file)
 	}
 	return u
 }
@@ -237,10 +241,25 @@ func (u *UI) JSON(v any) error {
 	if err != nil {
 		return fmt.Errorf("encode the result: %w", err)
 	}
+	if runtime.GOOS == "windows" { // PowerShell garbles other characters when it redirects the output
+		text = escapeNonASCII(text)
+	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.write(u.stdout, string(text)+"\n")
 	return nil
+}
+
+// escapeNonASCII returns JSON text that has the same meaning as text, but only ASCII characters.
+func escapeNonASCII(text []byte) (ascii []byte) {
+	for _, unit := range utf16.Encode(bytes.Runes(text)) {
+		if unit < utf8.RuneSelf {
+			ascii = append(ascii, byte(unit))
+		} else {
+			ascii = fmt.Appendf(ascii, `\u%04x`, unit)
+		}
+	}
+	return ascii
 }
 
 // Report writes v as JSON if --json was given, and does nothing otherwise.

@@ -135,3 +135,10 @@ func TestQuietJSONKeepsOutages(t *testing.T) {
 		t.Errorf("stdout %q, stderr %q", stdout, stderr)
 	}
 }
+
+func TestEscapeNonASCII(t *testing.T) {
+	const text, want = `{"é":"\\ü\n😀"}`, `{"\u00e9":"\\\u00fc\n\ud83d\ude00"}`
+	if got := escapeNonASCII([]byte(text)); string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -17,7 +17,7 @@ var cellGap = regexp.MustCompile(`  +`)
 // command with flags, since a line break would cut off flags when the command is pasted into a
 // shell.
 var word = regexp.MustCompile(
-	`( *)(riskprop(?: [^-\s]\S*\w){1,3}(?: -\S+(?: '[^']*'\S*| [^-\s]\S*)?)+|"[^"]*"\S*|[^ ]+(?: %\S*)?)`)
+	`( *)(riskprop(?: [^-\s]\S*\w){1,3}(?: -\S+(?: '[^']*'\S*| "[^"]*"\S*| [^-\s]\S*)?)+|"[^"]*"\S*|[^ ]+(?: %\S*)?)`)
 
 // copyableLine matches lines that must not be wrapped because users copy them: commands and YAML
 // settings.

@@ -18,6 +18,7 @@ func TestWrap(t *testing.T) {
 		"quoted":     {"There is no column with the name", `"Betrag in EUR".`},
 		"command":    {"  riskprop consortium alice/alice.pub.yaml bob/bob.pub.yaml"},
 		"remedy":     {"To keep it, run", "riskprop forget -c 'my bank' --hold 2026-01", "first"},
+		"Windows":    {"To keep it, run", `riskprop forget -c "my bank" --hold 2026-01`, "first"},
 	} {
 		text := lines[0]
 		for _, line := range lines[1:] {

@@ -83,10 +83,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	home, err := c.home()
-	if err != nil {
-		return err
-	}
+	home := c.home()
 	if err := c.checkCertificate(u); err != nil {
 		return err
 	}
@@ -123,7 +120,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		"these as --server and --ca:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
-	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
+	if store := flags.ServerPath(home, "store-1"); c.Servers > 1 {
 		if _, err := os.Stat(store); err == nil {
 			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, "+
 				"or a stock nats-server deletes it", store)
@@ -273,13 +270,7 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 }
 
 // home returns the folder in which the servers look for their files.
-func (c *ServerOptions) home() (string, error) {
-	home, err := filepath.Abs(cmp.Or(c.Home, string(c.Out)))
-	if err != nil {
-		return "", fmt.Errorf("cannot resolve the path %s: %w", c.Out, err)
-	}
-	return home, nil
-}
+func (c *ServerOptions) home() string { return flags.ServerPath(cmp.Or(c.Home, string(c.Out))) }
 
 // serverPath makes file absolute, so that a server finds it from any working directory. A relative
 // path is resolved against --home if set, or else the current directory.
@@ -287,13 +278,10 @@ func (c *ServerOptions) serverPath(file string) string {
 	if file == "" {
 		return ""
 	}
-	if !filepath.IsAbs(file) {
-		file = filepath.Join(c.Home, file)
+	if filepath.IsAbs(file) || os.IsPathSeparator(file[0]) {
+		return flags.ServerPath(file)
 	}
-	if found, err := filepath.Abs(file); err == nil {
-		return found
-	}
-	return file
+	return flags.ServerPath(c.Home, file)
 }
 
 // config returns the servers' configuration for a consortium.
@@ -312,10 +300,7 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	case c.Port == 0:
 		return serverconf.Config{}, errors.New("--port must not be 0: the parties need a fixed port")
 	}
-	home, err := c.home()
-	if err != nil {
-		return serverconf.Config{}, err
-	}
+	home := c.home()
 	servers, err := usersOf(consortium, string(c.Out))
 	if err != nil {
 		return serverconf.Config{}, err
@@ -327,7 +312,7 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 		servers.RouteSecret = hex.EncodeToString(secret)
 	}
 	if c.DevCA {
-		servers.CA = filepath.Join(home, "ca.pem")
+		servers.CA = flags.ServerPath(home, "ca.pem")
 	}
 	servers.Servers = c.servers(home)
 	return servers, nil
@@ -357,11 +342,11 @@ func (c *ServerOptions) websockets() (addresses []string) {
 func (c *ServerOptions) server(i int, host string, portOffset int, home string) serverconf.Server {
 	s := serverconf.Server{
 		Host: host, Listen: c.Listen, Port: c.Port + portOffset,
-		StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)), Cert: c.serverPath(c.TLSCert),
+		StoreDir: flags.ServerPath(home, "store-"+strconv.Itoa(i+1)), Cert: c.serverPath(c.TLSCert),
 		Key: c.serverPath(c.TLSKey), MaxStore: int64(c.MaxStore),
 	}
 	if c.Servers > 1 {
-		s.RoutePort, s.RouteCert = c.RoutePort+portOffset, filepath.Join(home, routeFile(i))
+		s.RoutePort, s.RouteCert = c.RoutePort+portOffset, flags.ServerPath(home, routeFile(i))
 	}
 	if c.WSSPort != 0 {
 		s.WebsocketPort = c.WSSPort + portOffset
@@ -370,8 +355,8 @@ func (c *ServerOptions) server(i int, host string, portOffset int, home string) 
 		s.MonitorPort = c.MonitorPort + portOffset
 	}
 	if c.DevCA {
-		s.Cert = filepath.Join(home, serverconf.ServerName(i)+".pem")
-		s.Key = filepath.Join(home, serverconf.ServerName(i)+"-key.pem")
+		s.Cert = flags.ServerPath(home, serverconf.ServerName(i)+".pem")
+		s.Key = flags.ServerPath(home, serverconf.ServerName(i)+"-key.pem")
 	}
 	return s
 }
