@@ -150,12 +150,13 @@ func removeIfDead(lock string) (locked bool, err error) {
 	if !dead {
 		return err == nil, nil
 	}
-	// Remove the lock file before unlocking it. A concurrent reserve call that has just created the
+	// Remove both files before unlocking. A concurrent reserve call that has just created the lock
 	// file then finds it locked or missing, and picks another name. Windows cannot remove an open
-	// file, so on failure close it and retry.
+	// file, so on failure close it and retry; by then, that call may be using the name.
+	err = os.RemoveAll(path)
 	if err := os.Remove(lock); err != nil {
 		_ = file.Close()
 		_ = os.Remove(lock)
 	}
-	return false, os.RemoveAll(path)
+	return false, err
 }
