@@ -1,4 +1,5 @@
-# Runs each stage of ".ci/run all" as a job, and looks for known vulnerabilities.
+# Runs each stage of ".ci/run all" as a job, runs the demo on the other released platforms, and looks
+# for known vulnerabilities.
 name: CI
 
 on:
@@ -20,7 +21,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [examples, release, ordinary, test, configs, compat, old_servers, fuzz, race, lint, arithmetic, platforms]
+        stage: [examples, release, ordinary, test, configs, compat, old_servers, windows, arm64, fuzz, race, lint,
+          arithmetic, platforms]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     # Use a Debian container: .ci/tools installs packages as root, and Ubuntu's Chromium is a snap.
@@ -43,6 +45,32 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: .ci/run ${{ matrix.stage }}
+
+  demo:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-2025, macos-15, macos-15-intel, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    env:
+      CGO_ENABLED: "0"
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      # One command per step, because PowerShell reports only the status of a step's last command.
+      - run: go build ./cmd/riskprop
+      - run: ./riskprop demo --evidence demo.rplog
+      - run: ./riskprop replay demo.rplog
+      # Only real hardware and systems can show that these work: Debian's qemu does not announce DIT.
+      - run: go test ./crypto/modular/...
+        if: runner.arch == 'ARM64'
+      - run: go test -run '^TestWindows' ./bus/disk ./party/internal/store ./cmd/riskprop/internal/cli/ui
+        if: runner.os == 'Windows'
 
   govulncheck:
     runs-on: ubuntu-24.04
