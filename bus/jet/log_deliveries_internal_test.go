@@ -1,6 +1,7 @@
 package jet
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -196,5 +197,35 @@ func TestHeartbeatBeforeTheEnd(t *testing.T) {
 		if err != nil || r.end != 5 || r.synced != synced {
 			t.Errorf("stalled on %q: end %d, synced %t, %v", stalled, r.end, r.synced, err)
 		}
+	}
+}
+
+// A reset is retried if the server calls it invalid, but not forever.
+func TestInvalidResetIsRetried(t *testing.T) {
+	nc := ConnectBare(t)
+	var failures atomic.Int32
+	_, err := nc.Subscribe("$JS.API.CONSUMER.RESET.>", func(m *nats.Msg) {
+		answer := `{"stream_name":"RISK","name":"a","num_pending":2}`
+		if failures.Add(-1) >= 0 {
+			answer = `{"error":{"code":400,"err_code":10204,"description":"invalid reset: consumer closed"}}`
+		}
+		if err := m.Respond([]byte(answer)); err != nil {
+			t.Error(err)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	log, err := New(t.Context(), nc, Config{Stream: "RISK", Party: "a"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	failures.Store(2)
+	if info, err := log.moveConsumer(t.Context(), 1); err != nil || info.NumPending != 2 {
+		t.Errorf("after two failures: %+v, %v", info, err)
+	}
+	failures.Store(1000)
+	if _, err := log.moveConsumer(t.Context(), 1); !errors.Is(err, jetstream.ErrConsumerInvalidReset) {
+		t.Errorf("got %v, want an invalid reset", err)
 	}
 }

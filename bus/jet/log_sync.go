@@ -111,12 +111,24 @@ func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetRespons
 	return r.log.moveConsumer(ctx, max(r.last, 1))
 }
 
+// moveConsumer resets the party's consumer to seq. It retries an "invalid reset" a few times, because
+// a server also gives that answer if it fails to read the consumer's state file. On Windows, the read
+// can collide with the server's own replacement of that file.
 func (l *Log) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.ConsumerResetResponse, err error) {
-	err = l.once(ctx, func(ctx context.Context) (err error) {
-		info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, seq)
-		return err
-	}, l.api("CONSUMER.RESET."+l.cfg.Stream+"."+l.cfg.Party))
-	return info, err
+	const attempts = 6
+	var b backoff
+	for attempt := 1; ; attempt++ {
+		err = l.once(ctx, func(ctx context.Context) (err error) {
+			info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, seq)
+			return err
+		}, l.api("CONSUMER.RESET."+l.cfg.Stream+"."+l.cfg.Party))
+		if !errors.Is(err, jetstream.ErrConsumerInvalidReset) || attempt == attempts {
+			return info, err
+		}
+		if !b.pause(ctx) {
+			return nil, contextError(ctx)
+		}
+	}
 }
 
 // unsubscribe ends the subscription and discards any status messages that queued up during a slow
