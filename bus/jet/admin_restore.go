@@ -140,15 +140,25 @@ func (o *operator) clear(ctx context.Context) error {
 	return err
 }
 
-// restore recreates a stream from its snapshot, retrying if the server cannot create the storage
-// directory. After an account's last stream is deleted, the server removes the account's
-// directories in the background, which can race with recreating them.
+// restore recreates a stream from its snapshot. It retries after two races within the server:
+//
+//   - After an account's last stream is deleted, the server removes the account's directories in
+//     the background, while it may be recreating them.
+//   - The server renames a new stream's directory, while it may be listing it in the background.
+//     That fails on Windows, and leaves an unusable stream.
 func (o *operator) restore(ctx context.Context, s Saved, progress func(int64)) error {
-	const maxAttempts = 4
 	for attempt, pauses := 1, new(backoff); ; attempt++ {
 		err := o.restoreOnce(ctx, s, progress)
-		raced := strings.Contains(apiError(err).Description, "could not create storage directory")
-		if !raced || attempt == maxAttempts || !pauses.pause(ctx) {
+		switch cause := apiError(err).Description; {
+		case strings.Contains(cause, "could not create storage directory") && attempt < 4:
+			if !pauses.pause(ctx) {
+				return err
+			}
+		case strings.Contains(cause, "error purging stream") && attempt < 50: // a busy server often loses this race
+			if err := o.deleteStream(ctx, s.Name); err != nil {
+				return err
+			}
+		default:
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -65,6 +66,23 @@ func TestRestoreRacesWithCleanup(t *testing.T) {
 		if (err == nil) != ok {
 			t.Errorf("after %d failures: %v", failures, err)
 		}
+	}
+}
+
+// A stream that the server created but could not purge is deleted before the next attempt.
+func TestRestoreRacesWithListing(t *testing.T) {
+	const refusal = `{"error":{"code":500,"err_code":10062,"description":"restore failed: error purging stream"}}`
+	var calls []bool
+	err := restoreAgainst(t, func(request bool) string {
+		calls = append(calls, request)
+		if len(calls) == 2 {
+			return refusal
+		}
+		return ""
+	})
+	// The calls are a request, a chunk and the deletion, and then a request, a chunk and its end.
+	if want := []bool{true, false, false, true, false, false}; err != nil || !slices.Equal(calls, want) {
+		t.Errorf("calls %v, want %v: %v", calls, want, err)
 	}
 }
 

@@ -111,9 +111,9 @@ func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetRespons
 	return r.log.moveConsumer(ctx, max(r.last, 1))
 }
 
-// moveConsumer resets the party's consumer to seq. It retries an "invalid reset" a few times, because
-// a server also gives that answer if it fails to read the consumer's state file. On Windows, the read
-// can collide with the server's own replacement of that file.
+// moveConsumer resets the party's consumer to seq. It retries an "invalid reset" a few times,
+// because a server also gives that answer if it fails to read the consumer's state file. On
+// Windows, the read can collide with the server's own replacement of that file.
 func (l *Log) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.ConsumerResetResponse, err error) {
 	const attempts = 6
 	var b backoff
