@@ -7,8 +7,8 @@ import (
 )
 
 // DecodeUTF16 converts to UTF-8 the text that Windows PowerShell writes in UTF-16. Its > operator
-// starts a file with a byte order mark, which the result keeps. Its >> operator appends lines without
-// a mark, whatever the encoding of the file. All other data are returned unchanged.
+// starts a file with a byte order mark, which the result keeps. Its >> operator appends lines
+// without a mark, whatever the encoding of the file. All other data are returned unchanged.
 func DecodeUTF16(data []byte) []byte {
 	switch {
 	case bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")): // UTF-32

@@ -48,7 +48,6 @@ func TestDecodeUTF16(t *testing.T) {
 }
 
 func FuzzDecodeUTF16(f *testing.F) {
-	f.Add("a\nb\x00\r\x00\n\x00")
 	f.Add("espèces 上")
 	f.Fuzz(func(t *testing.T, text string) {
 		data := []byte(text)

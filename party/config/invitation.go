@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"riskprop/bus/disk"
 	"riskprop/schema"
 )
 
@@ -366,6 +367,7 @@ func invitationDigest(text []byte) [32]byte { return schema.Digest("riskprop/v1 
 // Roots returns the root certificates in a CA file. If data is an invitation, it returns the latest
 // CA section; otherwise it returns data unchanged.
 func Roots(file string, data []byte) ([]byte, error) {
+	data = disk.DecodeUTF16(data)
 	if !isInvitation(data) {
 		return data, nil
 	}

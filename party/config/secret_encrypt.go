@@ -71,9 +71,13 @@ func decrypt(file string, data, passphrase []byte) ([]byte, error) {
 	if err := checkPassphrase(passphrase); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	// Releases up to 0.6.0 encrypted with the undecoded bytes of a passphrase file, so try both.
+	candidates := []string{string(asTyped(passphrase))}
+	if candidates[0] != string(passphrase) {
+		// Releases up to 0.6.0 did not decode a passphrase, and cut a file at its first byte 0x0A.
+		candidates = append(candidates, string(firstLine(passphrase)), string(passphrase))
+	}
 	var identities []age.Identity
-	for _, candidate := range slices.Compact([]string{string(asTyped(passphrase)), string(passphrase)}) {
+	for _, candidate := range slices.Compact(candidates) {
 		identity, err := age.NewScryptIdentity(candidate)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)

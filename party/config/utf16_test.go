@@ -73,14 +73,20 @@ func encryptRaw(t *testing.T, passphrase []byte) []byte {
 }
 
 func TestPassphraseFromPowerShell(t *testing.T) {
-	const words = "four wörds of mine"
+	const words = "four wörds 上 mine" // in UTF-16, 上 contains the byte of a line feed
 	source := Passphrase{File: filepath.Join(t.TempDir(), "passphrase")}
 	write := func(text string) {
 		if err := os.WriteFile(source.File, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, text := range []string{redirected(words + "\nnote\n"), redirected(words), "\ufeff" + words + "\r\n"} {
+	bigEndian, err := unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder().String(words + "\r\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{
+		redirected(words + "\nnote\n"), redirected(words), bigEndian, "\ufeff" + words + "\r\n",
+	} {
 		write(text)
 		fresh, err := source.ReadNew(t.Context())
 		if err != nil || string(fresh) != words {
@@ -107,11 +113,16 @@ func TestPassphraseFromPowerShell(t *testing.T) {
 		wantError(t, err, "f: wrong passphrase")
 	}
 
-	// Read would cut the second at 上, so the file could not open what the words encrypted.
-	for _, text := range []string{redirected("too short\n"), redirected(words + " 上 more\n"), redirected("\n")} {
+	for _, text := range []string{redirected("too short\n"), redirected("\n")} {
 		write(text)
 		if _, err := source.ReadNew(t.Context()); err == nil {
 			t.Errorf("%q is accepted", text)
 		}
+	}
+}
+
+func TestRootsFromPowerShell(t *testing.T) {
+	if data, err := Roots("ca.pem", []byte(redirected("-----BEGIN"))); err != nil || string(data) != "\ufeff-----BEGIN" {
+		t.Errorf("%q, %v", data, err)
 	}
 }
