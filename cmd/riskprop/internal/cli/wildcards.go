@@ -7,8 +7,9 @@ import (
 )
 
 var (
-	wildcardName = regexp.MustCompile(`[^/\\]*[*?][^/\\]*`) // a path element with a wildcard
-	letter       = regexp.MustCompile(`\pL`)
+	// matchedPart matches the end of a path, from the first element that Glob treats as a pattern.
+	matchedPart = regexp.MustCompile(`[^/\\]*[*?[].*`)
+	letter      = regexp.MustCompile(`\pL`)
 )
 
 // expandWildcards replaces each argument that contains * or ? with the paths that it matches, if
@@ -19,8 +20,8 @@ func expandWildcards(args []string) (expanded []string) {
 	ignoreCase := func(name string) string { return letter.ReplaceAllStringFunc(name, eitherCase) }
 	for _, arg := range args {
 		var paths []string
-		if wildcardName.MatchString(arg) {
-			pattern := wildcardName.ReplaceAllStringFunc(strings.ReplaceAll(arg, "[", "[[]"), ignoreCase)
+		if strings.ContainsAny(arg, "*?") {
+			pattern := matchedPart.ReplaceAllStringFunc(strings.ReplaceAll(arg, "[", "[[]"), ignoreCase)
 			paths, _ = filepath.Glob(pattern) // an invalid pattern matches nothing
 		}
 		if paths == nil {

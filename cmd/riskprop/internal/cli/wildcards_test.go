@@ -15,9 +15,10 @@ func TestExpandWildcards(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got := expandWildcards([]string{"invite", "*/*.pub.yaml", "", "x [1]/é?.csv", "*.xlsx", "nats://host?x"})
-	want := []string{"invite", "a/a.pub.yaml", "b/b.pub.yaml", "", "x [1]/É1.CSV", "x [1]/é2.csv", "*.xlsx",
-		"nats://host?x"}
+	got := expandWildcards([]string{"invite", "*/*.pub.yaml", "*/B.PUB.yaml", "", "X [1]/é?.csv", "*.xlsx",
+		"nats://host?x"})
+	want := []string{"invite", "a/a.pub.yaml", "b/b.pub.yaml", "b/b.pub.yaml", "", "x [1]/É1.CSV", "x [1]/é2.csv",
+		"*.xlsx", "nats://host?x"}
 	if !slices.EqualFunc(got, want, func(a, b string) bool { return filepath.ToSlash(a) == b }) {
 		t.Errorf("got %q, want %q", got, want)
 	}

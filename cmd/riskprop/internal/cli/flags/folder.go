@@ -36,8 +36,8 @@ func (f Folder) Results(defaultDir string) disk.Output {
 }
 
 // ServerPath joins elements into an absolute path for a server's configuration. It uses slashes,
-// which all systems accept. A path that starts with a slash gets no drive letter on Windows, so that
-// a Windows desktop can configure a Linux server.
+// which all systems accept. A path that starts with a slash gets no drive letter on Windows, so
+// that a Windows desktop can configure a Linux server.
 func ServerPath(elements ...string) string {
 	path := filepath.Join(elements...)
 	absolute, err := filepath.Abs(path)
