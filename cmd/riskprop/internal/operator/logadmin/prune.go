@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"riskprop/bus"
+	"riskprop/bus/disk"
 	"riskprop/bus/jet"
 	"riskprop/party/human"
 )
@@ -153,6 +154,9 @@ func (s *commandState) remove(folder, trash string) error {
 		return err
 	}
 	b.close()
+	if err := disk.CheckClosed(folder); err != nil {
+		return err
+	}
 	own := []string{manifestFile}
 	if _, err := os.Lstat(filepath.Join(folder, ownerFile)); err == nil {
 		own = append(own, ownerFile)
