@@ -144,12 +144,13 @@ func TestRestoredBank(t *testing.T) {
 			for _, c := range []struct {
 				input, added, other string
 				lost                []string
+				learns              bool // whether enough unreported accounts remain to train a model
 			}{
-				{labels, reportsOf(9, 9, name), "exports", nil},
+				{labels, reportsOf(9, 9, name), "exports", nil, true},
 				{payments, "2025-01-05,,," + accountOf("alice", 1) + "," + bicOf("alice") + ",900,cash\n", "mapping",
-					[]string{"alice-2025-01-1.sent"}},
+					[]string{"alice-2025-01-1.sent"}, true},
 				{labels, reportsOf(9, 15, name), "exports", // enough reports that removing them raises an alarm
-					[]string{"alice-2025-01-1.sent", "alice-propagate-run-2025-01.watermark"}},
+					[]string{"alice-2025-01-1.sent", "alice-propagate-run-2025-01.watermark"}, false},
 			} {
 				for _, lost := range append(c.lost, "data", "scores") {
 					l.remove("alice/" + lost)
@@ -163,8 +164,8 @@ func TestRestoredBank(t *testing.T) {
 						if !strings.Contains(reason, named) || strings.Contains(reason, c.other) {
 							t.Errorf("it should name %s, and not %s: %s", named, c.other, reason)
 						}
-						if !strings.Contains(reason, "processor") {
-							t.Errorf("it should say that learned scores depend on the processor: %s", reason)
+						if strings.Contains(reason, "processor") != c.learns {
+							t.Errorf("it should mention the processor only for learned scores: %s", reason)
 						}
 					}
 				})
