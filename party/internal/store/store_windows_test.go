@@ -23,7 +23,9 @@ func wantBlocked(t *testing.T, path string, actions ...func() error) {
 
 func TestWindowsOpenFileKeepsLocalReport(t *testing.T) {
 	const dir, run = "scores/local/2026-10/", `{"bank":"a","local":{}}`
-	b := newBank(t, map[string]string{dir + "run.json": run, dir + "local-cases.csv": "old", dir + "local-report.html": "old"})
+	b := newBank(t, map[string]string{
+		dir + "run.json": run, dir + "local-cases.csv": "old", dir + "local-report.html": "old",
+	})
 	replace := func() error { return b.ReplaceLocal(month, disk.File{Path: "local-report.html", Data: []byte("new")}) }
 	wantBlocked(t, dir+"local-cases.csv", replace, func() error { return b.ReplaceLocal(month) })
 	wantFiles(t, dir+"local-cases.csv=old", dir+"local-report.html=old", dir+"run.json="+run)

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"riskprop/bus/disk"
-
 	"github.com/nats-io/nkeys"
+
+	"riskprop/bus/disk"
 )
 
 // viewerFile, next to accountsFile, holds the public key of a read-only login for the nats CLI.

@@ -66,8 +66,8 @@ func scalar(text string) string {
 
 var quotedScalar = regexp.MustCompile(`"(\\.|[^"\\])*"`)
 
-// explainEscapes appends a comment to each line of a draft that shows a value only with escapes. The
-// comment has the value as it is spelled in the table.
+// explainEscapes appends a comment to each line of a draft that shows a value only with escapes.
+// The comment has the value as it is spelled in the table.
 func explainEscapes(draft string) string {
 	lines := strings.Split(draft, "\n")
 	for i, line := range lines {
