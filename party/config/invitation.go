@@ -365,7 +365,7 @@ func (v *Invitation) Digest() string {
 func invitationDigest(text []byte) [32]byte { return schema.Digest("riskprop/v1 invitation", text) }
 
 // Roots returns the root certificates in a CA file. If data is an invitation, it returns the latest
-// CA section; otherwise it returns data unchanged.
+// CA section; otherwise it returns data, converted to UTF-8 if it is UTF-16.
 func Roots(file string, data []byte) ([]byte, error) {
 	data = disk.DecodeUTF16(data)
 	if !isInvitation(data) {

@@ -21,11 +21,11 @@ func readFile(path string, check func(os.FileInfo) error) ([]byte, error) {
 // maxInvitation for invitations and maxFile otherwise.
 func readPublic(path string) ([]byte, error) {
 	data, err := ReadFile(path, maxInvitation)
-	data = disk.DecodeUTF16(data)
-	if len(data) > maxFile && !isInvitation(data) {
+	text := disk.DecodeUTF16(data)
+	if len(data) > maxFile && !isInvitation(text) {
 		return readFile(path, nil) // reread to produce the size limit error
 	}
-	return data, err
+	return text, err
 }
 
 // ReadFile reads a regular file or a pipe of at most limit bytes. It does not wait for a writer to

@@ -126,3 +126,17 @@ func TestRootsFromPowerShell(t *testing.T) {
 		t.Errorf("%q, %v", data, err)
 	}
 }
+
+// The size limit applies to the file, although decoding makes its text shorter or longer.
+func TestSizeLimitOfUTF16(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	fits := strings.Repeat("上", maxFile/2-1)
+	writeFile(t, path, redirected(fits), 0o600)
+	if text, err := readPublic(path); err != nil || string(text) != "\ufeff"+fits {
+		t.Errorf("a file at the limit is not decoded: %d bytes, %v", len(text), err)
+	}
+	writeFile(t, path, redirected(strings.Repeat("a", maxFile/2)), 0o600)
+	if _, err := readPublic(path); err == nil {
+		t.Error("a file above the limit is accepted")
+	}
+}
