@@ -83,7 +83,6 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	home := c.home()
 	if err := c.checkCertificate(u); err != nil {
 		return err
 	}
@@ -115,12 +114,12 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if c.Home == "" {
 		another = " Use --home to change this folder."
 	}
-	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
+	u.Say("Each server looks for its files in %s, and keeps its store there.%s", c.home(), another)
 	u.Say("Next, start each with riskprop server -c FILE or nats-server -c FILE, and give riskprop invite " +
 		"these as --server and --ca:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
-	if store := flags.ServerPath(home, "store-1"); c.Servers > 1 {
+	if store := c.inHome("store-1"); c.Servers > 1 {
 		if _, err := os.Stat(store); err == nil {
 			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, "+
 				"or a stock nats-server deletes it", store)
@@ -272,6 +271,9 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 // home returns the folder in which the servers look for their files.
 func (c *ServerOptions) home() string { return flags.ServerPath(cmp.Or(c.Home, string(c.Out))) }
 
+// inHome returns the path under which the servers find the named file or folder.
+func (c *ServerOptions) inHome(name string) string { return flags.ServerPath(c.home(), name) }
+
 // serverPath makes file absolute, so that a server finds it from any working directory. A relative
 // path is resolved against --home if set, or else the current directory.
 func (c *ServerOptions) serverPath(file string) string {
@@ -300,7 +302,6 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	case c.Port == 0:
 		return serverconf.Config{}, errors.New("--port must not be 0: the parties need a fixed port")
 	}
-	home := c.home()
 	servers, err := usersOf(consortium, string(c.Out))
 	if err != nil {
 		return serverconf.Config{}, err
@@ -312,18 +313,18 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 		servers.RouteSecret = hex.EncodeToString(secret)
 	}
 	if c.DevCA {
-		servers.CA = flags.ServerPath(home, "ca.pem")
+		servers.CA = c.inHome("ca.pem")
 	}
-	servers.Servers = c.servers(home)
+	servers.Servers = c.servers()
 	return servers, nil
 }
 
 // servers returns the configuration of each server.
-func (c *ServerOptions) servers(home string) (list []serverconf.Server) {
+func (c *ServerOptions) servers() (list []serverconf.Server) {
 	onHost := make(map[string]int)
 	for i := range c.Servers {
 		host := c.Host[i%len(c.Host)]
-		list = append(list, c.server(i, host, onHost[host], home))
+		list = append(list, c.server(i, host, onHost[host]))
 		onHost[host]++
 	}
 	return list
@@ -331,7 +332,7 @@ func (c *ServerOptions) servers(home string) (list []serverconf.Server) {
 
 // websockets returns the wss:// addresses of the servers.
 func (c *ServerOptions) websockets() (addresses []string) {
-	for _, s := range c.servers("") {
+	for _, s := range c.servers() {
 		addresses = append(addresses, "wss://"+net.JoinHostPort(s.Host, strconv.Itoa(s.WebsocketPort)))
 	}
 	return addresses
@@ -339,14 +340,14 @@ func (c *ServerOptions) websockets() (addresses []string) {
 
 // server returns the configuration of server i. portOffset is the number of servers already
 // assigned to host.
-func (c *ServerOptions) server(i int, host string, portOffset int, home string) serverconf.Server {
+func (c *ServerOptions) server(i int, host string, portOffset int) serverconf.Server {
 	s := serverconf.Server{
 		Host: host, Listen: c.Listen, Port: c.Port + portOffset,
-		StoreDir: flags.ServerPath(home, "store-"+strconv.Itoa(i+1)), Cert: c.serverPath(c.TLSCert),
+		StoreDir: c.inHome("store-" + strconv.Itoa(i+1)), Cert: c.serverPath(c.TLSCert),
 		Key: c.serverPath(c.TLSKey), MaxStore: int64(c.MaxStore),
 	}
 	if c.Servers > 1 {
-		s.RoutePort, s.RouteCert = c.RoutePort+portOffset, flags.ServerPath(home, routeFile(i))
+		s.RoutePort, s.RouteCert = c.RoutePort+portOffset, c.inHome(routeFile(i))
 	}
 	if c.WSSPort != 0 {
 		s.WebsocketPort = c.WSSPort + portOffset
@@ -355,8 +356,8 @@ func (c *ServerOptions) server(i int, host string, portOffset int, home string) 
 		s.MonitorPort = c.MonitorPort + portOffset
 	}
 	if c.DevCA {
-		s.Cert = flags.ServerPath(home, serverconf.ServerName(i)+".pem")
-		s.Key = flags.ServerPath(home, serverconf.ServerName(i)+"-key.pem")
+		s.Cert = c.inHome(serverconf.ServerName(i) + ".pem")
+		s.Key = c.inHome(serverconf.ServerName(i) + "-key.pem")
 	}
 	return s
 }
