@@ -2,6 +2,7 @@ package store
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -15,7 +16,7 @@ func wantBlocked(t *testing.T, path string, actions ...func() error) {
 	must(t, err)
 	defer held.Close()
 	for i, action := range actions {
-		if err := action(); err == nil || !strings.Contains(err.Error(), path[strings.LastIndex(path, "/")+1:]) {
+		if err := action(); err == nil || !strings.Contains(err.Error(), filepath.Base(path)) {
 			t.Errorf("action %d does not name the open file: %v", i, err)
 		}
 	}
