@@ -226,6 +226,7 @@ func (r *Result) render(p reportView) []byte {
 	explain := r.explainer()
 	return htmlreport.Render(p, template.FuncMap{
 		"amountsWarning": Match.amountsWarning,
+		"isolation":      r.ledger.Isolation,
 		"statuses":       func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
 		"score":          func(x float64) string { return number(x, 4) },
 		"page":           func() *reportView { return &p },

@@ -85,6 +85,7 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 	}
 	b.name = strings.Clone(b.name)
 	r.banks[b.name] = b
+	r.others = append(r.others, b)
 	folded, others := tabular.Fold(b.name), r.names
 	if b.member { // check members too: Banks may have copied a mistyped name into the member list
 		others = append([]string{r.ledger.Bank}, r.members[folded]...)
@@ -98,6 +99,30 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 		}
 	}
 	return b
+}
+
+// Isolation returns a warning if no transaction names another member, and otherwise "". The usual
+// cause is that the data call the members by other names, such as their BICs.
+func (l *Ledger) Isolation() string { return l.isolation }
+
+// isolation returns the value of [Ledger.Isolation] for the rows read so far.
+func (r *reader) isolation() string {
+	if len(r.names) < 2 || slices.ContainsFunc(r.others, func(b *bank) bool { return b.member }) {
+		return ""
+	}
+	own := r.ledger.Bank
+	members := slices.DeleteFunc(slices.Clone(r.names), func(name string) bool { return name == own })
+	text := fmt.Sprintf("no payment joins %s with another member (%s), so no risk passes between them",
+		own, strings.Join(members, ", "))
+	if len(r.others) == 0 {
+		return text + ": check that its data include the payments with other banks"
+	}
+	var names []string
+	for _, b := range r.others {
+		names = append(names, b.name)
+	}
+	return fmt.Sprintf("%s: its data name the banks %s; if these include members, use the members' names, "+
+		"or list the codes under banks in the mapping", text, QuoteAll(names))
 }
 
 // printable returns name, quoted only if it needs escaping or truncation.

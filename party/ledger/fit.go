@@ -66,10 +66,13 @@ func (l *Ledger) month() month {
 }
 
 // SessionWarnings returns warnings about using l in a session for the given month. It warns about
-// unreadable dates and a minimum amount that excludes most edges. With [Rules.Reconcile], it also
-// warns about ids formatted as numbers, such as 4100123.0.
+// unreadable dates, a minimum amount that excludes most edges, and [Ledger.Isolation]. With
+// [Rules.Reconcile], it also warns about ids formatted as numbers, such as 4100123.0.
 func (l *Ledger) SessionWarnings(covers string) []string {
 	list := slices.Clone(l.idWarnings)
+	if l.isolation != "" {
+		list = append(list, l.isolation)
+	}
 	if rows := l.months[0]; rows > 0 && parseMonth(covers) != 0 {
 		list = append(list, fmt.Sprintf("%s: the dates of %d rows cannot be compared with %s, "+
 			"which the session covers: use the format YYYY-MM-DD", l.datedFile, rows, covers))

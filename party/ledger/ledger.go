@@ -150,6 +150,7 @@ type Ledger struct {
 	graph *graph // replaces Edges and Margin in a compact ledger
 
 	idWarnings []string      // warnings about ids formatted as numbers; see SessionWarnings
+	isolation  string        // see Isolation
 	months     map[month]int // transaction rows per month (key 0: invalid dates); not part of the digest
 	datedFile  string        // name of the transactions file
 }

@@ -87,6 +87,7 @@ type reader struct {
 	names     []string            // names of the member banks
 	members   map[string][]string // member names, keyed by tabular.Fold(name)
 	banks     map[string]*bank    // banks seen so far, by name
+	others    []*bank             // other banks that the rows name, in order of appearance
 	endpoints []Endpoint          // by account number: the zero Endpoint, scored accounts, then all others
 	inMargin  bool                // the margin file is being read, so known ids must keep their spelling
 	batch     int                 // size in bytes of the first batch of rows parsed in parallel
@@ -297,6 +298,7 @@ func (r *reader) readTransactions(f Input, open opener) error {
 			r.omitted, len(r.unscored), r.unscoredSample)
 	}
 	l.Counts.Unscored = len(r.unscored)
+	l.isolation = r.isolation()
 	return nil
 }
 

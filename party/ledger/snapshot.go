@@ -26,7 +26,8 @@ func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
 		c.Values(new(l.Digest()))
 	}
 	p, names := l.Payments, f.names()
-	c.Values(&names, &l.Bank, &l.Counts, &l.Warnings, &l.idWarnings, &l.months, &p.Warnings, &p.Kinds, &p.Currency)
+	c.Values(&names, &l.Bank, &l.Counts, &l.Warnings, &l.idWarnings, &l.isolation, &l.months,
+		&p.Warnings, &p.Kinds, &p.Currency)
 	snapshot.Strings(c, &l.Accounts, func(a *Account) *string { return &a.ID })
 	snapshot.Records(c, &l.Accounts, encodeScores, decodeScores)
 	l.graph.snapshot(c)

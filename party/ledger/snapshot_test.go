@@ -75,7 +75,7 @@ func (l Ledger) withoutPayments() *Ledger {
 // package cache.
 func TestSnapshotCoversAllFields(t *testing.T) {
 	for kind, want := range map[reflect.Type]int{
-		reflect.TypeFor[Ledger](): 13, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
+		reflect.TypeFor[Ledger](): 14, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
 		reflect.TypeFor[directory](): 4, reflect.TypeFor[Payments](): 8, reflect.TypeFor[Payment](): 8,
 	} {
 		if kind.NumField() != want {

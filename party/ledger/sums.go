@@ -79,7 +79,7 @@ func (r *reader) finish() *Ledger {
 // and id, and final follows [Ledger.Numbers]. r.endpoints is rearranged to match final, so no more
 // rows can be read afterwards.
 func (r *reader) sortEndpoints() (sorted, final []uint32) {
-	r.banks = nil // free the per-bank id tables
+	r.banks, r.others = nil, nil // free the per-bank id tables
 	sorted = identity(len(r.endpoints))
 	parallel.Sort(sorted, byEndpoint(r.endpoints))
 	var others []uint32

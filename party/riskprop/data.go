@@ -62,7 +62,9 @@ type Account struct {
 	PrivateScore float64
 }
 
-// Payment is a row of transactions.csv. For a cash deposit, From and FromBank are empty.
+// Payment is a row of transactions.csv. For a cash deposit, From and FromBank are empty. FromBank
+// and ToBank must call a member by its name in the consortium: any other name, such as the member's
+// BIC, denotes an outside bank.
 type Payment struct {
 	FromBank, From string
 	ToBank, To     string

@@ -35,6 +35,19 @@ func TestPartyOutputOmitsAccountIDs(t *testing.T) {
 	}
 }
 
+// A party whose data call the other members by their BICs warns of it, in its output and its report.
+func TestPartyWarnsThatItIsIsolated(t *testing.T) {
+	b := newBanksWithKey(t)
+	b.writeData(t, "charlie", "acc-c1,0.3125\n",
+		"id_source,bank_source,id_destination,bank_destination,amount\nacc-b1,BOBBNL2A,acc-c1,charlie,20\n")
+	for name, a := range b.succeed(t, "run.yaml") {
+		inReport := strings.Contains(b.read(t, "scores-"+name+"/run/report.html"), `id="isolated"`)
+		if want := name == "charlie"; strings.Contains(a.out, "BOBBNL2A") != want || inReport != want {
+			t.Errorf("%s: in the report: %v; output: %s", name, inReport, a.out)
+		}
+	}
+}
+
 // cheat runs the key generation as charlie and corrupts his messages in the moduli round, where the
 // fault cannot be attributed to him.
 func (b *banks) cheat(t *testing.T) {

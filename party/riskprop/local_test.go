@@ -234,3 +234,36 @@ func TestPartiesWarnOfAnEmptyResult(t *testing.T) {
 		}
 	}
 }
+
+// Alice and bob call each other by their BICs. Charlie pays only one of the two, which is enough.
+func TestLocalWarnsOfIsolatedBank(t *testing.T) {
+	pays := func(from, to string) riskprop.Payment {
+		return riskprop.Payment{FromBank: from, From: "1", ToBank: to, To: "1", Amount: 10}
+	}
+	bank := func(payments ...riskprop.Payment) riskprop.Records {
+		return riskprop.Records{Accounts: []riskprop.Account{{ID: "1", Score: 0.5}}, Payments: payments}
+	}
+	l := riskprop.Local{Plaintext: true, Banks: map[string]riskprop.Data{
+		"alice":   bank(pays("alice", "BOBBNL2A")),
+		"bob":     bank(pays("ALICNL2A", "bob"), pays("charlie", "bob")),
+		"charlie": bank(pays("charlie", "bob")),
+	}}
+	var warnings []string
+	l.Hooks.Progress = func(e riskprop.Event) {
+		if e.Kind == riskprop.Warning {
+			warnings = append(warnings, e.Text)
+		}
+	}
+	outcome := must(l.Run(t.Context()))
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "alice: ") || !strings.Contains(warnings[0], "BOBBNL2A") {
+		t.Errorf("warnings: %q", warnings)
+	}
+	for name, result := range outcome.Results {
+		dir := t.TempDir()
+		check(result.Write(dir))
+		report := string(must(os.ReadFile(filepath.Join(dir, analysis.ReportFile))))
+		if got := strings.Contains(report, `id="isolated"`); got != (name == "alice") {
+			t.Errorf("the report of %s has a warning: %v", name, got)
+		}
+	}
+}

@@ -210,7 +210,7 @@ func (r *run) prepare() error {
 		r.Notify(Warning, "%s", warning)
 	}
 	if r.dry {
-		if err := analysis.CheckMembers(r.ledger, r.roster().Names()); err != nil {
+		if err := analysis.CheckMembers(l, r.roster().Names()); err != nil && l.Isolation() == "" {
 			r.Notify(Warning, "%v", err)
 		}
 		labels, err := r.readLabels(r.ledger)

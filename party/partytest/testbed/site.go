@@ -75,8 +75,8 @@ func NewSiteIn(t *testing.T, dir string) *Site {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	for name, data := range map[string][2]string{
 		"alice":   {"a,0.9\n", "a,alice,b,bob,10\n"},
-		"bob":     {"b,0.1\n", "a,alice,b,bob,10\n"},
-		"charlie": {"", ""},
+		"bob":     {"b,0.1\n", "a,alice,b,bob,10\nb,bob,c,charlie,10\n"},
+		"charlie": {"c,0\n", "b,bob,c,charlie,10\n"},
 	} {
 		c.Mkdir(name + "/data")
 		c.Write(name+"/data/accounts.csv", "id,risk_score\n"+data[0])

@@ -296,7 +296,7 @@ func (r *report) inspect(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledge
 		analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)
-	if !guessed {
+	if !guessed && l.Isolation() == "" {
 		if err := analysis.CheckMembers(l, members); err != nil {
 			u.Warn("%v", err)
 		}
