@@ -2,6 +2,8 @@ package prepare
 
 import (
 	"cmp"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/ledger"
 	"riskprop/schema"
 )
 
@@ -19,11 +22,39 @@ func (o Options) nextCommand(draft string) string {
 	if o.Bank != "" || hasStatements(draft) {
 		words = append(words, "--bank", cmp.Or(string(o.Bank), "mybank"))
 	}
-	words = append(words, "--days --out mydata")
+	if o.Scores != "" {
+		words = append(words, "--scores", human.ShellWord(o.Scores))
+	}
+	words = append(words, "--days --out", unusedFolder())
 	for _, path := range o.Files {
 		words = append(words, human.ShellWord(path))
 	}
 	return strings.Join(words, " ")
+}
+
+// unusedFolder returns a name for an output folder that does not exist yet, so that a suggested
+// command does not add banks to those of another file.
+func unusedFolder() string {
+	name := "mydata"
+	for i := 2; ; i++ {
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+		name = fmt.Sprintf("mydata%d", i)
+	}
+}
+
+// otherBanks returns the names of the banks' folders in dir that the conversion did not write.
+func otherBanks(dir string, r *convert.Result) (names []string) {
+	entries, _ := os.ReadDir(dir) // a folder that cannot be listed cannot be run either
+	for _, entry := range entries {
+		name := entry.Name()
+		isNew := slices.ContainsFunc(r.Folders, func(f convert.Folder) bool { return f.Bank == name })
+		if _, err := os.Stat(filepath.Join(dir, name, config.AccountsFile)); err == nil && !isNew {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // hasStatements reports whether the draft mapping describes account statements, which belong to a
@@ -56,6 +87,11 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	default: // a single bank may have only zero scores, since a model or other banks can supply the risk
 		u.Say("All initial scores are 0, so any risk must come from other banks. To supply some, %s.",
 			config.ScoresAdvice)
+	}
+	if others := otherBanks(dir, r); pooled && others != nil {
+		u.Warn("%s already held the banks %s, which a run on this folder would include: "+
+			"move them away, or prepare again with --out %s", dir, ledger.QuoteAll(others), unusedFolder())
+		return
 	}
 	if len(r.Folders) >= schema.MinMembers {
 		u.Say("Next, compute the joint scores: riskprop demo --data %s", human.ShellWord(dir))

@@ -32,6 +32,7 @@ func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	if r.Currency != "" {
 		u.Say("Amounts are in %s.", r.Currency)
 	}
+	reportScores(u, r)
 	for _, note := range r.Notes {
 		if note.Warning {
 			u.Warn("%s", note.Text)
@@ -51,8 +52,32 @@ func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 		written[f.Bank] = map[string]int{"accounts": f.Accounts, "transactions": f.Transactions}
 		records[f.Bank] = f.Record
 	}
-	return u.Report(map[string]any{"out": dir, "rows": r.Read, "left_out": leftOut, "banks": written,
-		"totals": records})
+	summary := map[string]any{"out": dir, "rows": r.Read, "left_out": leftOut, "banks": written, "totals": records}
+	if r.ScoreList != nil {
+		summary["scores"] = r.ScoreList
+	}
+	return u.Report(summary)
+}
+
+// reportScores says where the initial scores came from.
+func reportScores(u *ui.UI, r *convert.Result) {
+	column := "the column " + ledger.Quote(r.ScoreColumn) + " of the accounts table"
+	switch list := r.ScoreList; {
+	case list != nil:
+		source, others := list.File, "start at 0, even with cash deposits"
+		if list.Suspects {
+			source += ", whose suspects start at " + convert.SuspectScore
+		}
+		if r.ScoreColumn != "" {
+			others = "keep their score from " + column + ", or start at 0"
+		}
+		u.Say("Initial scores come from %s. Ids matched: %d of %d. Other accounts %s.",
+			source, list.Matched, list.IDs, others)
+	case r.ScoreColumn != "":
+		u.Say("Initial scores come from %s.", column)
+	case r.Scored:
+		u.Say("Initial scores come from cash deposits. To supply your own, use --scores FILE.")
+	}
 }
 
 // reportLeftOut prints the number of rows skipped for each reason, and returns the counts by JSON

@@ -45,18 +45,20 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 	testscript.Run(t, scripts)
 }
 
-// copyExample returns a temporary folder with the example banks and payments.csv. The folder
+// copyExample returns a temporary folder with the example banks, payments and suspects. The folder
 // exampledata itself may also hold a user's files, which commands would take for further banks.
 func copyExample(t *testing.T) string {
 	t.Helper()
 	dir, err := os.Getwd()
 	Check(t, err)
 	root := dir[:strings.LastIndex(dir, filepath.Join("cmd", "riskprop"))]
-	payments, err := os.ReadFile(filepath.Join(root, "exampledata", "payments.csv"))
-	Check(t, err)
 	example := filepath.Join(t.TempDir(), "exampledata")
 	Check(t, os.CopyFS(example, exampledata.Files()))
-	Check(t, os.WriteFile(filepath.Join(example, "payments.csv"), payments, 0o600))
+	for _, name := range []string{"payments.csv", "suspects.csv"} {
+		text, err := os.ReadFile(filepath.Join(root, "exampledata", name))
+		Check(t, err)
+		Check(t, os.WriteFile(filepath.Join(example, name), text, 0o600))
+	}
 	return example
 }
 

@@ -102,25 +102,11 @@ func (t *accountTable) findPadded(padded *tally, banks *bankTable) {
 	for _, a := range t.all {
 		for id := a.id; strings.HasPrefix(id, "0"); {
 			id = id[1:]
-			bank := a.bank
-			if int(bank) < banks.numSynthetic {
-				bank = banks.syntheticBank(id)
-			}
-			if t.known.get(key{bank, id}) != 0 {
+			if t.known.get(banks.respelled(a, id)) != 0 {
 				padded.addAt("the form " + ledger.Quote(a.id) + " and " + ledger.Quote(id))
 			}
 		}
 	}
-}
-
-// groupingIsConsistent reports whether digit grouping in ids, as in 123.456.789, appears to be the
-// banks' own notation rather than number formatting. It returns false if any id is grouped by
-// commas or is an ungrouped number of more than three digits.
-func (t *accountTable) groupingIsConsistent() bool {
-	return !slices.ContainsFunc(t.list, func(a account) bool {
-		plain := len(a.id) > 3 && strings.Trim(a.id, "0123456789") == ""
-		return plain || (strings.Contains(a.id, ",") && cell.IsGroupedNumber(a.id))
-	})
 }
 
 // place moves accounts from placeholder banks to their real banks. It finds the real bank in other

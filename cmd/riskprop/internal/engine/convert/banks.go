@@ -133,6 +133,14 @@ func (b *bankTable) syntheticBank(id string) uint32 {
 	return hash.Sum32() % uint32(b.numSynthetic)
 }
 
+// respelled returns the key that account a would have if its id were spelled as id.
+func (b *bankTable) respelled(a account, id string) key {
+	if int(a.bank) < b.numSynthetic {
+		return key{b.syntheticBank(id), id}
+	}
+	return key{a.bank, id}
+}
+
 // index returns the index of a bank, and adds the bank if it is new.
 func (b *bankTable) index(bank string) uint32 {
 	i, there := b.byName[bank]
@@ -154,12 +162,14 @@ func (b *bankTable) stripped(text string) string {
 
 // addText resolves a new bank column value to a bank index and caches the result.
 func (b *bankTable) addText(text string) uint32 {
-	name := b.stripped(text)
-	if member := b.directory.byText(name); member != "" {
-		name = member
-	}
-	b.byText[text] = b.index(name)
+	b.byText[text] = b.index(b.nameOf(text))
 	return b.byText[text]
+}
+
+// nameOf returns the name of the bank that text, the value of a bank column, identifies.
+func (b *bankTable) nameOf(text string) string {
+	name := b.stripped(text)
+	return cmp.Or(b.directory.byText(name), name)
 }
 
 // addCode resolves a new bank code to the index of a member or a placeholder bank, and caches the

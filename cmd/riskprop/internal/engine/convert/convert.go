@@ -13,7 +13,8 @@
 //  3. A booker (booker.go) adds the row to the journal unless it is a duplicate. It also detects
 //     table structures that a mapping cannot describe (shapes.go).
 //  4. After the last file, unknown banks are resolved, reversals are netted, and the banks that
-//     get a folder are chosen (network.go).
+//     get a folder are chosen (network.go). A list of scores is then matched with their accounts
+//     (scores.go).
 //  5. Each bank's figures are compared with last month's (figures.go, previous.go).
 //  6. The payments are summed by period (periods.go) and written (output.go).
 //  7. A [Result] summarizes the conversion, with warnings about suspect data (warnings.go).
@@ -26,8 +27,8 @@
 // [Job.Days], however, payments are summed by day, and withdrawals are kept for the investigators'
 // report. Cash deposits become the account's own funds.
 //
-// An account's initial score comes from the customer list. Without a score column, it is the
-// fraction of the account's money that was deposited as cash:
+// An account's initial score comes from [Job.Scores], or else from the customer list, or is 0. If
+// neither supplies scores, it is the fraction of the account's money that was deposited as cash:
 //
 //	cash / (cash + income + constant)
 //
@@ -54,6 +55,7 @@ import (
 // Job describes a conversion.
 type Job struct {
 	Files    []string // paths of transaction tables and customer lists
+	Scores   string   // path of a list of suspects or initial scores; may be empty
 	Mapping  *config.Map
 	Preset   string // the name of the mapping, if it is built in
 	Invited  bool   // Mapping has the bank codes and date range from an invitation
@@ -104,6 +106,11 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 		n.settle(job.Days, problems)
 	}
 	banks := n.chooseBanks(job.Banks, problems)
+	if n.scores != nil && problems.Count == 0 {
+		if err := n.readScores(ctx, job, banks, problems); err != nil {
+			return nil, err
+		}
+	}
 	if problems.Count > 0 {
 		return nil, &InputError{problems}
 	}
@@ -120,7 +127,7 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 		return nil, err
 	}
 	folders := folderWriter{
-		mapping: n.mapping, banks: n.banks, accounts: n.accounts, kinds: n.kinds, sums: sums,
+		mapping: n.mapping, banks: n.banks, accounts: n.accounts, kinds: n.kinds, sums: sums, scores: n.scores,
 		withAdjacent: n.journal.totals.outcomes[outcomeOutside].rows > 0,
 		withLabels:   n.layouts.hasColumn(columns.Label) || n.mapping.Accounts.Label != "",
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
 	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -190,6 +192,20 @@ func (c *cursor) id(column int) string {
 		c.fail(column, "a spreadsheet or data frame has rounded this account number (export the ids again as text)")
 	}
 	return cell.NormalAccountID(id)
+}
+
+// score validates the score in the current row of a list, and returns it as a plain decimal.
+func (c *cursor) score() string {
+	text := c.text(columns.ListScore)
+	x, err := tabular.ParseScore(text)
+	if err != nil || x < 0 || x > 1 {
+		c.fail(columns.ListScore, "the score must be between 0 and 1 (rescale the column, or remove it)")
+	}
+	text = strings.Replace(text, ",", ".", 1)
+	if _, err := fixed.ParseDecimal(text); err != nil || !cell.IsDigit(text[0]) {
+		return strconv.FormatFloat(math.Round(x*1e15)/1e15, 'f', -1, 64)
+	}
+	return strings.Clone(text)
 }
 
 // maxCount is the largest payment count that a party accepts in a row.

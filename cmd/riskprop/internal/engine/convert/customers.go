@@ -2,16 +2,11 @@ package convert
 
 import (
 	"fmt"
-	"math"
-	"strconv"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
-	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
-	"riskprop/party/ledger/tabular"
 )
 
 // listReader adds the rows of a customer list to the accounts.
@@ -33,16 +28,9 @@ func (r *listReader) add() {
 	}
 	r.sample.Add(r.row.Table)
 	first, twice := r.accounts.listed[i]
-	a, l := &r.accounts.list[i], listed{score: strings.Clone(r.row.text(columns.ListScore))}
+	a, l := &r.accounts.list[i], listed{}
 	if r.row.has(columns.ListScore) {
-		x, err := tabular.ParseScore(l.score)
-		if err != nil || x < 0 || x > 1 {
-			r.row.fail(columns.ListScore, "the score must be between 0 and 1")
-		}
-		l.score = strings.Replace(l.score, ",", ".", 1)
-		if _, err := fixed.ParseDecimal(l.score); err != nil || !cell.IsDigit(l.score[0]) {
-			l.score = strconv.FormatFloat(math.Round(x*1e15)/1e15, 'f', -1, 64)
-		}
+		l.score = r.row.score()
 	}
 	if !r.row.blank(columns.ListFunds) {
 		funds, negative := r.amounts.read(columns.ListFunds)

@@ -188,3 +188,16 @@ func TestPaddedIDsInPooledFile(t *testing.T) {
 		t.Error(o.stderr, o.err)
 	}
 }
+
+// A date range that is drafted from a sample could exclude later rows.
+func TestDraftOfSampleHasNoDateRange(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const row = "2026-09-01,K1,K2,5.50\n"
+	for rows, want := range map[int]bool{10: true, 10_001: false} {
+		write(t, "t.csv", "date,payer,payee,amount\n"+strings.Repeat(row, rows))
+		o := runWith(t, Options{Suggest: true, Bank: "a", Files: []string{"t.csv"}})
+		if o.err != nil || strings.Contains(o.stdout, "end: 2026-09-30") != want {
+			t.Errorf("%d rows: %v\n%s", rows, o.err, o.stdout)
+		}
+	}
+}

@@ -86,8 +86,8 @@ func (j *journal) add(row *cursor, p payment) {
 	}
 }
 
-// renumber updates the payments' account indices after [accountTable.place] has merged accounts.
-// moved[i] is the new index of account i.
+// renumber updates the payments' account indices after accounts have been merged. moved[i] is the
+// new index of account i.
 func (j *journal) renumber(moved []uint32) {
 	for i := range j.payments {
 		p := &j.payments[i]

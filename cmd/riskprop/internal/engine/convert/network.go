@@ -24,7 +24,8 @@ type network struct {
 	journal    *journal
 	findings   *findings
 	caveats    []Caveat
-	month      string // YYYY-MM if an invitation sets the date range, otherwise empty
+	month      string     // YYYY-MM if an invitation sets the date range, otherwise empty
+	scores     *scoreList // the content of Job.Scores; nil without one
 }
 
 func newNetwork(job Job) *network {
@@ -38,6 +39,9 @@ func newNetwork(job Job) *network {
 		duplicates: newDuplicates(),
 		journal:    newJournal(job.Mapping.Time),
 		findings:   new(findings),
+	}
+	if job.Scores != "" {
+		n.scores = &scoreList{ScoreList: ScoreList{File: job.Scores}}
 	}
 	if job.Invited {
 		n.month = job.Mapping.Time.Start.Format("2006-01")
@@ -69,8 +73,8 @@ func (n *network) addCaveat(kind, message string) {
 	}
 }
 
-// settle resolves each account's bank, nets the payments, and totals each account's cash and
-// income.
+// settle resolves each account's bank and spelling, nets the payments, and totals each account's
+// cash and income.
 func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	if n.findings.floatIDs.count > 0 && !n.findings.subaccounts {
 		problems.Addf("%s: account ids were written as floating-point numbers, which lose zeros and digits: "+
@@ -78,13 +82,11 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	}
 	n.duplicates.finish()
 	n.accounts.findPadded(&n.findings.paddedIDs, n.banks)
-	if n.findings.groupedIDs.count > 0 && n.accounts.groupingIsConsistent() {
-		n.findings.groupedIDs = tally{}
-	}
 	if len(n.banks.standIn) > 0 {
 		moved := n.accounts.place(n.banks, n.journal.payments)
 		n.journal.renumber(moved)
 	}
+	n.mergeTwins(problems)
 	n.accounts.freeze()
 	n.journal.net(n.kinds.list, keepWithdrawals)
 	for _, p := range n.journal.payments {
@@ -166,11 +168,11 @@ func (n *network) chooseBanks(count int, p *ledger.Problems) []uint32 {
 		}
 	}
 	n.checkSpan(p)
-	if n.mapping.Accounts.Score != "" {
+	if n.needsListedScores() {
 		for i, a := range n.accounts.all {
 			if _, listed := n.accounts.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
 				p.Addf("account %s of bank %s receives money on line %d but is not in any accounts table: "+
-					"list every account with its score, or see docs/data.md#initial-scores for a watch list",
+					"list every account, or pass a list of only some accounts as --scores FILE",
 					ledger.Quote(a.id), ledger.Quote(n.banks.names[a.bank]), a.line)
 			}
 		}
@@ -178,6 +180,10 @@ func (n *network) chooseBanks(count int, p *ledger.Problems) []uint32 {
 	n.dropOthers(chosen, p)
 	return banks
 }
+
+// needsListedScores reports whether a customer list is the only source of scores. It must then list
+// each account that receives money, and the accounts that it omits are not written.
+func (n *network) needsListedScores() bool { return n.mapping.Accounts.Score != "" && n.scores == nil }
 
 // checkSpan adds a problem if the payments span too many periods, or implausibly many days.
 func (n *network) checkSpan(p *ledger.Problems) {

@@ -2,6 +2,7 @@ package convert
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,6 +32,7 @@ type folderWriter struct {
 	accounts *accountTable
 	kinds    *kindTable
 	sums     *periodSums
+	scores   *scoreList // nil without Job.Scores
 
 	withAdjacent bool // write adjacent.csv; set if there are payments outside the date range
 	withLabels   bool // the mapping has a column of labels
@@ -129,13 +131,16 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 				continue
 			}
 			l, known := f.accounts.listed[uint32(from+i)]
-			if f.mapping.Accounts.Score == "" {
+			switch {
+			case f.scores != nil:
+				l.score = cmp.Or(f.scores.byAccount[from+i].score, l.score, "0")
+			case f.mapping.Accounts.Score == "":
 				score := 0.0
 				if m := medians[l.business]; m < 1 { // avoid dividing by 0: the median ratio can round to 1
 					score = max(0, (f.cashRatio(a)-m)/(1-m))
 				}
 				l.score = strconv.FormatFloat(score, 'f', 6, 64)
-			} else if !known {
+			case !known:
 				continue // the account receives no money, so it needs no score
 			}
 			if !f.scored.Load() && isPositive(l.score) {

@@ -51,7 +51,8 @@ func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	if banks.own == "" && (bankless || l.Transactions.Account != "") {
 		remedy := "run prepare separately for each bank, with --bank"
 		if bankless && row.IsList && l.preset == "" {
-			remedy = "map the bank column as accounts.bank, or use --bank if all are at one bank"
+			remedy = "pass a list of scores as --scores FILE, map the bank column as accounts.bank, " +
+				"or use --bank if all are at one bank"
 		}
 		return fmt.Errorf("%s: cannot tell which bank these accounts belong to: %s", row.Name, remedy)
 	}
@@ -78,9 +79,13 @@ func (n *network) readList(ctx context.Context, s *scanner) error {
 		row: s.row, parties: n.newAccountReader(s.row), amounts: n.newAmountReader(s.row),
 		accounts: n.accounts, sample: sniff.NewList(s.row.Table),
 	}
-	err := s.scanList(ctx, list)
+	err := s.scanList(ctx, list.add)
 	s.warnOfNotes()
 	list.check(s.log, n.mapping.Sources != nil)
+	if named := sniff.ScoreColumns(s.row.Header); named != nil && !s.row.has(columns.ListScore) {
+		s.log.Say("The column %s of %s is not used, since the mapping has no accounts.score.",
+			ledger.Quote(s.row.Header[named[0]]), s.row.Name)
+	}
 	return err
 }
 
@@ -111,7 +116,8 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 		row: row, times: &p.times, journal: n.journal, accounts: n.accounts, kinds: n.kinds, findings: n.findings,
 		branches:    n.branches,
 		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
-		needsScores: n.mapping.Accounts.Score != "",
+		needsScores: n.needsListedScores(),
+		reversed:    make(map[string]bool),
 	}
 	err = s.scanPayments(ctx, p, b, serial)
 	s.warnOfNotes()
@@ -138,10 +144,11 @@ type scanner struct {
 	rows int
 }
 
-func (s *scanner) scanList(ctx context.Context, list *listReader) error {
+// scanList calls add for each row.
+func (s *scanner) scanList(ctx context.Context, add func()) error {
 	s.step.report(0, 1)
 	for s.proceed(ctx) {
-		if !s.row.next(list.add) {
+		if !s.row.next(add) {
 			return nil
 		}
 	}

@@ -13,6 +13,9 @@ type Result struct {
 	Scored            bool   // some account in the folders has an initial score above 0
 	Currency          string // output currency, or empty if unknown
 
+	ScoreColumn string     // column of the customer lists that supplied initial scores, if any
+	ScoreList   *ScoreList // nil without Job.Scores
+
 	LeftOut       LeftOut
 	Reversals     int     // number of reversal rows
 	Mirrored      float64 // total amount found in both the payer's and the payee's statement
@@ -25,6 +28,14 @@ type Result struct {
 	SourceWarnings []string
 
 	Folders []Folder // output folders; never empty
+}
+
+// ScoreList summarizes the file [Job.Scores].
+type ScoreList struct {
+	File     string `json:"file"`
+	IDs      int    `json:"ids"`     // number of distinct accounts in the file
+	Matched  int    `json:"matched"` // number of those that are in an output folder
+	Suspects bool   `json:"-"`       // the file has no score column, so its accounts get SuspectScore
 }
 
 // LeftOut counts the rows excluded from scoring, by reason.
@@ -74,6 +85,12 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 		ExportedTwice: n.duplicates.exportedTwice(outcomes[outcomeRead].rows),
 		Notes:         n.review(banks, sums),
 		ControlSum:    j.totals.control.amount(),
+	}
+	if len(n.accounts.listed) > 0 {
+		r.ScoreColumn = n.mapping.Accounts.Score
+	}
+	if n.scores != nil {
+		r.ScoreList = new(n.scores.ScoreList)
 	}
 	if count := len(sums.payments); count > 0 {
 		r.Periods = sums.periodOf(sums.payments[count-1]) + 1

@@ -67,7 +67,7 @@ func IsPending(status string) bool {
 	return false
 }
 
-// IsReversal reports whether the name of a transaction kind suggests a reversal.
+// IsReversal reports whether a transaction kind or status suggests a reversal.
 var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
 	`terugboek|extourne|annulation`)
 

@@ -52,6 +52,12 @@ func NormalAccountID(id string) string {
 	return ledger.NormalizeID(id)
 }
 
+// CanonicalID returns the same string for two normalized ids if a party treats them as one account.
+// That is the case for ac100 and AC100, but not for an id in mixed case.
+func CanonicalID(id string) string {
+	return ledger.Rules{Reconcile: true}.Canonical(ledger.Edge{Source: ledger.Endpoint{ID: id}}).Source.ID
+}
+
 // NormalPaymentID normalizes a transaction id for comparison by removing leading zeros and
 // apostrophes, and a trailing ".0".
 func NormalPaymentID(text string) string { return strings.TrimLeft(AsWhole(text), "'0") }

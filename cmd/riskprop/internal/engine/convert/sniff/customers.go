@@ -100,8 +100,9 @@ func (d *draft) accounts(lists []*sample, own string) {
 	if needsBank {
 		d.column("bank", d.byName(listBankRole))
 	}
-	d.column("score", d.byName(scoreRole))
+	d.column("score", d.score())
 	d.column("business", d.byName(businessRole))
+	d.unusedColumns()
 	for _, s := range lists {
 		name := ledger.Quote(columns.LastElements(s.paths[0], 2))
 		if date, _, _ := s.paymentColumns(); date != nil {
@@ -110,6 +111,21 @@ func (d *draft) accounts(lists []*sample, own string) {
 			d.addf("# UNSURE: %s is also treated as a customer list, and needs these columns.", name)
 		}
 	}
+}
+
+// score returns the score column of a customer list. It also accepts a column whose values are not
+// from 0 to 1, so that the converter refuses them instead of silently scoring by cash.
+func (s *sample) score() choice {
+	if c := s.byName(scoreRole); c.profile != nil {
+		return c
+	}
+	lenient := scoreRole
+	lenient.strict = false
+	c := s.byName(lenient)
+	if c.profile != nil {
+		c.warning = "the values are not from 0 to 1: rescale them, or remove this line to score by cash"
+	}
+	return c
 }
 
 // listRows is how many rows of a customer list are searched for dates and amounts.

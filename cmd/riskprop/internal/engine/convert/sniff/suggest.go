@@ -124,7 +124,7 @@ func (d *draft) transactions(own string) {
 	}
 	d.filters(kinds)
 	d.suggestSkips(id)
-	d.time(when.profile, timed)
+	d.time(when.profile, timed, own == "" && !statement)
 	if d.common == nil {
 		d.rates(d.currencies)
 	}
@@ -139,6 +139,11 @@ func (d *draft) transactions(own string) {
 	}
 	d.warnOfMissingBank(own)
 	cmp.Or(d.common, d).banks(sides, own)
+	d.unusedColumns()
+}
+
+// unusedColumns adds a comment that lists the columns without a role.
+func (d *draft) unusedColumns() {
 	var unused []string
 	for _, c := range d.columns {
 		if !c.taken {
@@ -199,7 +204,7 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	}
 	columns = []*profile{side("source", payerRole), side("destination", payeeRole)}
 	from := d.find(bankRole(payerWords)).take()
-	to := d.find(bankRole(payeeWords + "|to(id|code)?$")) // the suffix is for bank_to
+	to := d.find(bankRole(payeeWords + "|^to|to(id|code)?$")) // for to_bank and bank_to
 	if from.profile != nil && to.profile != nil {
 		columns = append(columns, d.column("source_bank", from), d.column("destination_bank", to))
 	} else if lone := cmp.Or(from, to).profile; lone != nil {
@@ -239,7 +244,9 @@ func (d *draft) party(key string, c choice) *profile {
 }
 
 func (d *draft) anotherAccount() choice {
-	c := d.byName(holderRole)
+	r := holderRole
+	r.not = func(name string) bool { return name == "id" || holderRole.not(name) } // a bare id identifies the row
+	c := d.byName(r)
 	if c.profile != nil {
 		c.warning = "its name does not say whose account this is"
 	}

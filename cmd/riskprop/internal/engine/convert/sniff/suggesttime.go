@@ -85,7 +85,9 @@ func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 	return layouts, days
 }
 
-func (d *draft) time(c *profile, timed bool) {
+// time drafts the "time" section for the date column c. timed says whether the rows have a time of
+// day, and pooled whether they belong to several banks.
+func (d *draft) time(c *profile, timed, pooled bool) {
 	if c == nil && d.common != nil {
 		d.add("# time: {layout: YYYY-MM-DD}", "a source needs a column of dates under transactions.time")
 		return
@@ -126,14 +128,25 @@ func (d *draft) time(c *profile, timed bool) {
 		d.addf("  layout: %s", layouts[0])
 	}
 	top.period(days)
-	margin := min(7, (days.Last-days.First)/2) // an export may include days of adjacent months
-	first, last := (days.First + margin).Date(), (days.Last - margin).Date()
-	start, end := first.AddDate(0, 0, 1-first.Day()), last.AddDate(0, 0, 1-last.Day()).AddDate(0, 1, -1)
-	top.add("  # start: "+start.Format(time.DateOnly),
-		fmt.Sprintf("the same at all banks; these rows are from %s to %s",
-			days.First.Date().Format(time.DateOnly), days.Last.Date().Format(time.DateOnly)))
-	top.addf("  # end: %s", end.Format(time.DateOnly))
+	switch {
+	case pooled: // all banks' payments are converted together, so they need no agreed range
+	case d.partial: // rows outside the sample may have any date
+		top.addf("  # UNSURE: add start and end, the same at all banks")
+	default:
+		top.dateRange(days)
+	}
 	if timed {
 		top.add("  # zone: Europe/Amsterdam", "the consortium's time zone")
 	}
+}
+
+// dateRange proposes time.start and time.end for an export whose rows span days.
+func (d *draft) dateRange(days cell.Span) {
+	margin := min(7, (days.Last-days.First)/2) // an export may include days of adjacent months
+	first, last := (days.First + margin).Date(), (days.Last - margin).Date()
+	start, end := first.AddDate(0, 0, 1-first.Day()), last.AddDate(0, 0, 1-last.Day()).AddDate(0, 1, -1)
+	d.add("  # start: "+start.Format(time.DateOnly),
+		fmt.Sprintf("the same at all banks; these rows are from %s to %s",
+			days.First.Date().Format(time.DateOnly), days.Last.Date().Format(time.DateOnly)))
+	d.addf("  # end: %s", end.Format(time.DateOnly))
 }

@@ -1,0 +1,201 @@
+package convert
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
+	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/ledger"
+)
+
+// SuspectScore is the initial score of an account that [Job.Scores] lists without a score.
+const SuspectScore = "1"
+
+// scoreList holds the initial scores that [Job.Scores] supplies.
+type scoreList struct {
+	ScoreList
+	byAccount []givenScore // by account index; zero for an unlisted account
+}
+
+// givenScore is a score and the first line that gives it.
+type givenScore struct {
+	score string
+	line  int
+}
+
+// readScores fills in n.scores, recording input errors in problems. banks lists the banks that get
+// a folder. It returns an error only if ctx is cancelled or closing the file fails.
+func (n *network) readScores(ctx context.Context, job Job, banks []uint32, problems *ledger.Problems) error {
+	n.scores.byAccount = make([]givenScore, len(n.accounts.list))
+	r := &scoreReader{
+		list: n.scores, finder: newAccountFinder(n.accounts, n.banks), banks: n.banks, written: banks,
+		unknown: make(map[ledger.Endpoint]*givenScore),
+	}
+	table, err := tables.Open(job.Scores, tables.Options{Options: sniff.ScoreListOptions(r.finder.has)})
+	if err != nil {
+		problems.Add(err)
+		return nil
+	}
+	r.row = &cursor{Table: table, layout: new(layout), blanks: make(map[string]bool), problems: problems}
+	if err := r.begin(job.Log); err != nil {
+		problems.Add(err)
+		return table.Close()
+	}
+	step := progress{job.Progress, "reading " + job.Scores, readingShare, readingShare}
+	s := &scanner{row: r.row, log: job.Log, step: step}
+	err = s.scanList(ctx, r.add)
+	s.warnOfNotes()
+	if problems.Count == 0 {
+		r.review(job.Log)
+	}
+	return errors.Join(err, table.Close())
+}
+
+// scoreReader matches the rows of a list of scores with the accounts of the payments.
+type scoreReader struct {
+	row     *cursor
+	list    *scoreList
+	finder  *accountFinder
+	banks   *bankTable
+	written []uint32 // banks that get a folder
+
+	unknown    map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
+	unmatched  tally                           // counts the accounts in unknown
+	folderless tally                           // counts listed accounts at banks that get no folder
+}
+
+// begin reads the first row, locates the columns with its help, and adds it.
+func (r *scoreReader) begin(log Logger) error {
+	row := r.row
+	if err := row.Next(); err == io.EOF {
+		return fmt.Errorf("%s: no account is listed below the header %s: list one id on each line",
+			row.place(), ledger.QuoteAll(row.Header))
+	} else if err != nil {
+		return err
+	}
+	fields, err := sniff.ScoreListFields(row.Header, row.Row, r.finder.hasBank)
+	if err != nil {
+		return fmt.Errorf("%s:%d: %w", row.Name, row.HeaderLine, err)
+	}
+	if r.banks.numSynthetic > 0 { // the payments name no banks to compare with
+		fields[columns.ListBank] = -1
+	}
+	row.Binding = columns.Binding{Fields: fields, Names: make([]string, len(fields)), IsList: true}
+	var unused []string
+	for field, name := range row.Header {
+		if column := slices.Index(fields, field); column >= 0 {
+			row.Names[column] = ledger.Quote(name)
+		} else if name != "" {
+			unused = append(unused, name)
+		}
+	}
+	r.list.Suspects = !row.has(columns.ListScore)
+	if name := row.Header[fields[columns.ListID]]; row.Line > row.HeaderLine && name != "account" {
+		log.Say("%s:%d is treated as a header, with the ids under %s.", row.Name, row.HeaderLine, ledger.Quote(name))
+	}
+	if unused != nil && r.list.Suspects {
+		log.Warn("%s: the columns %s are not used, so every listed account is a suspect: "+
+			"if one has scores from 0 to 1, name it score", row.Name, ledger.QuoteAll(unused))
+	} else if unused != nil {
+		log.Say("The columns %s of %s are not used.", ledger.QuoteAll(unused), row.Name)
+	}
+	row.selectFields()
+	row.begin()
+	r.add()
+	return nil
+}
+
+// add records the score in the current row. An account may have several rows, if they agree.
+func (r *scoreReader) add() {
+	row := r.row
+	name := ledger.Endpoint{ID: cell.CanonicalID(row.id(columns.ListID))}
+	if !row.blank(columns.ListBank) {
+		name.Bank = r.banks.nameOf(row.clean(columns.ListBank))
+	}
+	score := SuspectScore
+	if row.has(columns.ListScore) {
+		score = row.score()
+	}
+	if row.failed {
+		return
+	}
+	account, other := r.finder.find(name)
+	if other != 0 {
+		row.fail(columns.ListID, fmt.Sprintf("the id exists at both %s and %s (give its bank in a column named bank)",
+			ledger.Quote(r.finder.bankOf(account)), ledger.Quote(r.finder.bankOf(other))))
+		return
+	}
+	given := &r.list.byAccount[account]
+	if account == 0 {
+		if r.unknown[name] == nil {
+			r.unknown[name] = new(givenScore)
+		}
+		given = r.unknown[name]
+	}
+	switch {
+	case given.line == 0:
+		*given = givenScore{score, row.Line}
+		r.count(account, name)
+	case !sameScore(given.score, score):
+		row.fail(columns.ListScore, fmt.Sprintf("line %d gives the account %s the score %s (keep only one row)",
+			given.line, ledger.Quote(row.text(columns.ListID)), given.score))
+	}
+}
+
+// count counts the account that the current row names. Its index is 0 if it was not found.
+func (r *scoreReader) count(account uint32, name ledger.Endpoint) {
+	r.list.IDs++
+	missed := &r.unmatched
+	if account != 0 {
+		if slices.Contains(r.written, r.finder.accounts.bankAt[account]) {
+			r.list.Matched++
+			return
+		}
+		missed = &r.folderless
+		name.Bank = r.finder.bankOf(account)
+	}
+	if missed.add(r.row) {
+		text := ledger.Quote(r.row.text(columns.ListID))
+		if name.Bank != "" {
+			text += " at " + ledger.Quote(name.Bank)
+		}
+		missed.first += " (" + text + ")"
+	}
+}
+
+// review warns about listed accounts whose scores are not written, or records a problem if that is
+// true of all of them.
+func (r *scoreReader) review(log Logger) {
+	where := "in the payments"
+	if r.banks.own != "" {
+		where = "among the accounts of " + r.banks.own
+	}
+	report := log.Warn
+	if r.list.Matched == 0 {
+		report = r.row.problems.Addf
+	}
+	if missed := r.unmatched; missed.count > 0 {
+		report("listed ids that are not %s: %d of %d, the first in %s; spell ids and banks as in the payments "+
+			"(spreadsheets remove leading zeros), and name the ids' column account",
+			where, missed.count, r.list.IDs, missed.first)
+	}
+	if missed := r.folderless; missed.count > 0 {
+		report("listed ids at banks that get no folder: %d of %d, the first in %s; "+
+			"to use their scores, raise --banks, or list their bank's code under banks in the mapping",
+			missed.count, r.list.IDs, missed.first)
+	}
+}
+
+// sameScore reports whether two results of [cursor.score], such as 0.5 and 0.50, are equal.
+func sameScore(a, b string) bool {
+	x, _ := strconv.ParseFloat(a, 64) // scores were validated when they were read
+	y, _ := strconv.ParseFloat(b, 64)
+	return x == y
+}

@@ -1,0 +1,182 @@
+package convert_test
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+)
+
+// pooledPayments has a cash deposit, the id 7 at two banks, and an account at a fourth, small bank.
+const pooledPayments = header + `,,K1,north,9000,2026-10-01
+K1,north,K2,south,8800,2026-10-01
+K2,south,mallory,west,8700,2026-10-01
+7,north,7,south,10,2026-10-01
+NL91ABNA0417164300,west,K4,tiny,10,2026-10-01
+`
+
+// withScores converts pooledPayments and any further tables, with list as the file of --scores.
+func withScores(t *testing.T, mapping, bank, list string, tables ...string) outcome {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	write(t, "map.yaml", mapping)
+	write(t, "payments.csv", pooledPayments)
+	write(t, "list.csv", list)
+	options := Options{Map: "map.yaml", Out: "out", Bank: config.Name(bank), Banks: 3, Scores: "list.csv",
+		Files: []string{"payments.csv"}}
+	options.JSON = true
+	for _, text := range tables {
+		write(t, "customers.csv", text)
+		options.Files = append(options.Files, "customers.csv")
+	}
+	return runWith(t, options)
+}
+
+// positiveScores reads all written folders as a party does, and returns the initial scores above 0
+// by "bank/id".
+func positiveScores(t *testing.T) map[string]float64 {
+	t.Helper()
+	entries, err := os.ReadDir("out")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var banks []string
+	for _, entry := range entries {
+		banks = append(banks, entry.Name())
+	}
+	scores := make(map[string]float64)
+	for _, bank := range banks {
+		files, err := config.ReadBank(filepath.Join("out", bank))
+		if err != nil {
+			t.Fatal(err)
+		}
+		l, err := files.Read(ledger.DefaultRules(), bank, banks)
+		if err != nil || l.Counts.Unscored > 0 {
+			t.Fatalf("%s: %v, or an account has no score", bank, err)
+		}
+		for _, a := range l.Accounts {
+			if a.Score > 0 {
+				scores[bank+"/"+a.ID] = a.Score
+			}
+		}
+	}
+	return scores
+}
+
+func TestScoreLists(t *testing.T) {
+	type scores = map[string]float64
+	for _, c := range []struct {
+		list    string
+		want    scores
+		ids     int
+		warning string
+	}{
+		{"K2", scores{"south/K2": 1}, 1, ""},
+		{"account\nK2\n\nk2\nK1\n", scores{"south/K2": 1, "north/K1": 1}, 2, ""},
+		{"suspects\r\nK2\r\n", scores{"south/K2": 1}, 1, ""},
+		{"mallory\nK2\n", scores{"west/mallory": 1, "south/K2": 1}, 2, ""},
+		{"nl91 abna 0417 1643 00\n", scores{"west/NL91ABNA0417164300": 1}, 1, ""},
+		{"K2,0.25\nK1,0\nK2,0.250\n", scores{"south/K2": 0.25}, 2, ""},
+		{"K2;0,25\nK1;1\n", scores{"south/K2": 0.25, "north/K1": 1}, 2, ""},
+		{"Risk Score,Name,IBAN\n25 %,Smith,K2\n", scores{"south/K2": 0.25}, 1, ""},
+		{"node,probability\nK2,0.25\n", scores{"south/K2": 0.25}, 1, ""},
+		{",id,account_no,risk_level,score\n0,7,K2,High,0.25\n", scores{"south/K2": 0.25}, 1, ""},
+		{"account,bank,score\n7,south,0.5\n7,north,0.25\nK1,,1\n",
+			scores{"south/7": 0.5, "north/7": 0.25, "north/K1": 1}, 3, ""},
+		{"south,7\n", scores{"south/7": 1}, 1, ""},
+		{"7,north,0.5\n", scores{"north/7": 0.5}, 1, ""},
+		{"account,reason\nK2,mule\n", scores{"south/K2": 1}, 1, `"reason"`},
+		{"ACCT-9\nK2\nacct-9\n", scores{"south/K2": 1}, 2, `list.csv:1 ("ACCT-9")`},
+		{"account,bank\nK2,south\nK1,south\n", scores{"south/K2": 1}, 2, `list.csv:3 ("K1" at "south")`},
+		{"K2\nK4\n", scores{"south/K2": 1}, 2, `list.csv:2 ("K4" at "tiny")`},
+	} {
+		o := withScores(t, plainMap, "", c.list)
+		if o.err != nil {
+			t.Errorf("%q: %v", c.list, o.err)
+			continue
+		}
+		if got := positiveScores(t); !maps.Equal(got, c.want) {
+			t.Errorf("%q gives %v, want %v", c.list, got, c.want)
+		}
+		var summary struct{ Scores struct{ IDs, Matched int } }
+		if err := json.Unmarshal([]byte(o.stdout), &summary); err != nil {
+			t.Fatal(err)
+		}
+		matched := c.ids
+		if strings.HasPrefix(c.warning, "list.csv") {
+			matched--
+		}
+		if got := summary.Scores; got.IDs != c.ids || got.Matched != matched {
+			t.Errorf("%q: the summary has %+v, want %d of %d", c.list, got, matched, c.ids)
+		}
+		if strings.Contains(o.stderr, "warning") != (c.warning != "") || !strings.Contains(o.stderr, c.warning) {
+			t.Errorf("%q: want the warning %q, got\n%s", c.list, c.warning, o.stderr)
+		}
+	}
+}
+
+// Each error names the line. runWith checks that nothing is written.
+func TestRefusedScoreLists(t *testing.T) {
+	for list, want := range map[string]string{
+		"":                                   "list.csv: ",
+		"account\n":                          "list.csv:1: ",
+		"K1,0.5\nK2,95\n":                    "list.csv:2: ",
+		"K1,-0.5\n":                          "list.csv:1: ",
+		"K1,NaN\n":                           "list.csv:1: ",
+		"K1,High\n":                          "list.csv:1: ",
+		"account,risk\nK1,High\n":            "list.csv:2: ",
+		"account,is_mule\nK1,false\n":        "list.csv:2: ",
+		"account,score\nK1,0.5\nK2,\n":       "list.csv:3: ",
+		"account,score\n,0.5\n":              "list.csv:2: ",
+		"K1,0.5\nK2,1\nk1,0.6\n":             `list.csv:3: column "column 2": line 1 `,
+		"K1,0.5\nK9,1\nK9,0\n":               "list.csv:3: ",
+		"K1\n7\n":                            "list.csv:2: ",
+		"K1\n4.1E+17\n":                      "list.csv:2: ",
+		"K8\nK9\n":                           `list.csv:1 ("K8")`,
+		"K4\n":                               "--banks",
+		"K1,K2,mallory\n":                    "list.csv:1: ",
+		"score\n0.5\n":                       "list.csv:",
+		"account,old_score,new_score\n7,0,1": "list.csv:1: ",
+	} {
+		if o := withScores(t, plainMap, "", list); o.err == nil || !strings.Contains(o.err.Error(), want) {
+			t.Errorf("%q: %v, want %q", list, o.err, want)
+		}
+	}
+}
+
+// With --bank, an id that another bank uses too needs no bank column.
+func TestScoreListOfOneBank(t *testing.T) {
+	o := withScores(t, plainMap, "south", "7\nK1\n")
+	o.wantSuccess(t)
+	wantFile(t, "south/accounts.csv", "id,risk_score\nK2,0\n7,1\n")
+	if !strings.Contains(o.stderr, `list.csv:2 ("K1")`) {
+		t.Errorf("no warning about another bank's account:\n%s", o.stderr)
+	}
+}
+
+// The list overrides a customer list, which then need not be complete.
+func TestScoreListWithCustomers(t *testing.T) {
+	mapping := plainMap + "accounts: {id: id, bank: bank, score: score}\n"
+	withScores(t, mapping, "", "K1,0\nmallory,0.75\n", "id,bank,score\nK1,north,0.25\nK2,south,0.5\n").wantSuccess(t)
+	if got, want := positiveScores(t), map[string]float64{"south/K2": 0.5, "west/mallory": 0.75}; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// FuzzScoreList checks that a list either gives folders that a party reads, or is refused with
+// printable messages of bounded length.
+func FuzzScoreList(f *testing.F) {
+	f.Fuzz(func(t *testing.T, list string) {
+		o := withScores(t, plainMap, "", list)
+		if o.err == nil {
+			positiveScores(t)
+		} else if said := o.stderr + o.err.Error(); len(said) > 30_000 || strings.ContainsAny(said, "\x1b\x00\r") {
+			t.Errorf("%q", said)
+		}
+	})
+}
