@@ -22,8 +22,8 @@ func (o Options) nextCommand(draft string) string {
 	if o.Bank != "" || hasStatements(draft) {
 		words = append(words, "--bank", cmp.Or(string(o.Bank), "mybank"))
 	}
-	if o.Scores != "" {
-		words = append(words, "--scores", human.ShellWord(o.Scores))
+	for _, path := range o.Scores {
+		words = append(words, "--scores", human.ShellWord(path))
 	}
 	words = append(words, "--days --out", unusedFolder())
 	for _, path := range o.Files {
@@ -91,6 +91,9 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	if others := otherBanks(dir, r); pooled && others != nil {
 		u.Warn("%s already held the banks %s, which a run on this folder would include: "+
 			"move them away, or prepare again with --out %s", dir, ledger.QuoteAll(others), unusedFolder())
+		return
+	}
+	if pooled && !r.Scored { // the warning above has the next step
 		return
 	}
 	if len(r.Folders) >= schema.MinMembers {

@@ -4,6 +4,7 @@
 package prepare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +31,7 @@ type Options struct {
 	Out         flags.Folder `xor:"out" required:"" placeholder:"DIR" help:"Output folder. Each bank gets a new subfolder."`
 	Bank        config.Name  `placeholder:"NAME" help:"Bank that the files belong to. Omit it for a pooled file of several banks."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. The largest are chosen; if the data name no banks, accounts are split among this many."`
-	Scores      string       `placeholder:"FILE" help:"Where the risk starts: a table of accounts with a score from 0 to 1, or a list of suspects' ids."`
+	Scores      []string     `placeholder:"FILE" sep:"none" help:"Where the risk starts: a table of accounts with a score from 0 to 1, or a list of suspects' ids."`
 	Days        bool         `help:"Aggregate payments by day instead of by period. Adds the columns day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`
 	Month       string       `and:"month" placeholder:"2026-11" help:"With --invitation: the month to prepare. Replaces time.start and time.end."`
@@ -46,6 +47,9 @@ type Options struct {
 // Run converts the input tables into one data folder per bank or, with --suggest, prints a draft
 // mapping.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	if len(o.Scores) > 1 { // a plain string flag would silently keep only the last file
+		return fmt.Errorf("--scores takes one file, got %d: combine the lists", len(o.Scores))
+	}
 	files, err := tables.Files(o.Files)
 	if err != nil {
 		return err
@@ -56,6 +60,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 			return err
 		}
 		u.Verbatim(draft)
+		if o.Scores == nil {
+			u.Note("to start from suspects or your own scores, add --scores FILE to the next command")
+		}
 		u.Note("save the draft as mapping.yaml, check its lines marked UNSURE, and run: %s", o.nextCommand(draft))
 		return nil
 	}
@@ -92,7 +99,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 		return nil, fmt.Errorf("--banks must be between 1 and %d, got %d", schema.MaxMembers, o.Banks)
 	}
 	result, err := convert.Run(ctx, convert.Job{
-		Files: files, Scores: o.Scores, Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
+		Files: files, Scores: cmp.Or(o.Scores...), Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
 		Bank: string(o.Bank), Banks: o.Banks, Out: string(o.Out), Previous: string(o.Previous),
 		Days: o.Days, Serial: o.Serial, ControlRows: o.ControlRows.value, ControlSum: o.ControlSum.value,
 		Log: u, Progress: show,

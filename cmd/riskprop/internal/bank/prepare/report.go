@@ -64,10 +64,11 @@ func reportScores(u *ui.UI, r *convert.Result) {
 	column := "the column " + ledger.Quote(r.ScoreColumn) + " of the accounts table"
 	switch list := r.ScoreList; {
 	case list != nil:
-		source, others := list.File, "start at 0, even with cash deposits"
-		if list.Suspects {
-			source += ", whose suspects start at " + convert.SuspectScore
+		source := "the column " + list.Column + " of " + list.File
+		if list.Column == "" {
+			source = list.File + ", whose suspects start at " + convert.SuspectScore
 		}
+		others := "start at 0, even with cash deposits"
 		if r.ScoreColumn != "" {
 			others = "keep their score from " + column + ", or start at 0"
 		}

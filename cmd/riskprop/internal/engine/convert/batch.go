@@ -285,6 +285,7 @@ func (p *paymentParser) fork() *paymentParser {
 	f.times.row = row
 	f.times.clock = new(cell.NewClock(p.times.clock.Time))
 	f.hasher.joined = nil
+	f.reversed = make(map[string]bool)
 	return f
 }
 

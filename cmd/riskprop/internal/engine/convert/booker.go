@@ -3,9 +3,7 @@ package convert
 import (
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
-	"riskprop/party/ledger"
 )
 
 // booker adds one file's parsed rows to the journal in line order.
@@ -19,8 +17,7 @@ type booker struct {
 	findings *findings
 	checker  duplicateChecker
 
-	needsScores bool            // each account that receives money must have a score in a customer list
-	reversed    map[string]bool // cached results of [cell.IsReversal], by status
+	needsScores bool // each account that receives money must have a score in a customer list
 }
 
 // book adds r to the totals, and adds its payment to the journal unless the row is filtered out, is
@@ -58,7 +55,6 @@ func (b *booker) recordIncluded(p payment) {
 	if b.kinds.list[p.kind].suspect {
 		b.findings.unmarkedReversals.add(b.row)
 	}
-	b.checkReversed()
 	if a := &b.accounts.list[p.destination]; b.needsScores && a.line == 0 {
 		a.line = uint32(b.row.Line)
 	}
@@ -66,28 +62,6 @@ func (b *booker) recordIncluded(p payment) {
 		k.withoutPayer++
 	} else if p.source == 0 && !k.cashIn && !strings.EqualFold(k.name, "cash") {
 		k.takenAsCash++
-	}
-}
-
-// checkReversed records a finding if a status column says that the current row was reversed or
-// returned. The row still counts, since it may be either the payment or its reversal.
-func (b *booker) checkReversed() {
-	for _, field := range b.row.status {
-		if field == b.row.Fields[columns.Kind] { // kinds have a warning of their own
-			continue
-		}
-		status := b.row.Row[field]
-		reversed, cached := b.reversed[status]
-		if !cached {
-			reversed = cell.IsReversal(status)
-			if len(b.reversed) < 1000 && len(status) <= ledger.MaxID {
-				b.reversed[strings.Clone(status)] = reversed
-			}
-		}
-		if reversed {
-			b.findings.reversedStatus.addValue(b.row, b.row.Header[field]+": "+status)
-			return
-		}
 	}
 }
 

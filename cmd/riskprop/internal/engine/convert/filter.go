@@ -54,6 +54,28 @@ func (p *paymentParser) checkStatus() {
 	}
 }
 
+// checkReversed records a finding if a status column says that the current row was reversed or
+// returned. The row still counts, since it may be either the payment or its reversal.
+func (p *paymentParser) checkReversed() {
+	for _, field := range p.row.status {
+		if field == p.row.Fields[columns.Kind] { // kinds have a warning of their own
+			continue
+		}
+		status := p.row.Row[field]
+		reversed, cached := p.reversed[status]
+		if !cached {
+			reversed = cell.IsReversal(status)
+			if len(p.reversed) < 1000 && len(status) <= ledger.MaxID {
+				p.reversed[strings.Clone(status)] = reversed
+			}
+		}
+		if reversed {
+			p.findings.reversedStatus.addValue(p.row, p.row.Header[field]+": "+status)
+			return
+		}
+	}
+}
+
 // isPending reports whether a status or flag column marks the current row as pending.
 func (c *cursor) isPending() bool {
 	return slices.ContainsFunc(c.status, func(field int) bool { return cell.IsPending(c.Row[field]) }) ||

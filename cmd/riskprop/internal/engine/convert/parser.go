@@ -33,8 +33,9 @@ type paymentParser struct {
 	amounts amountReader
 	times   timeReader
 
-	signs  [2]struct{ positive, negative bool } // signs seen in this file on credits [0] and debits [1]
-	parsed parsedRow
+	signs    [2]struct{ positive, negative bool } // signs seen in this file on credits [0] and debits [1]
+	reversed map[string]bool                      // cached results of [cell.IsReversal], by status
+	parsed   parsedRow
 }
 
 // parse parses the current row into p.parsed. Copies of the parser (forks) run this method
@@ -53,6 +54,9 @@ func (p *paymentParser) parse() {
 	r.payment = payment{booking: booking{kind: p.kind()}, count: p.row.count(), rows: 1}
 	r.amount, r.flags = p.entry(&p.kinds.list[r.kind], marked)
 	r.written = p.amounts.written
+	if r.flags&reverses == 0 {
+		p.checkReversed()
+	}
 	r.day = p.times.day()
 	r.label = p.row.labelIn(columns.Label)
 	if p.row.has(columns.Account) {

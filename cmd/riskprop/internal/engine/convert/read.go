@@ -105,9 +105,10 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 
 	p := &paymentParser{
 		row: row, layout: row.layout, kinds: n.kinds, findings: n.findings,
-		hasher:  rowHasher{idSeeds: n.duplicates.versions.seeds, rowSeed: n.duplicates.repeats.seed},
-		parties: n.newAccountReader(row),
-		amounts: n.newAmountReader(row),
+		reversed: make(map[string]bool),
+		hasher:   rowHasher{idSeeds: n.duplicates.versions.seeds, rowSeed: n.duplicates.repeats.seed},
+		parties:  n.newAccountReader(row),
+		amounts:  n.newAmountReader(row),
 		times: timeReader{
 			row: row, findings: n.findings, clock: &row.layout.clock, fileDay: fileDay, dateForms: new([2]tally),
 		},
@@ -117,7 +118,6 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 		branches:    n.branches,
 		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
 		needsScores: n.needsListedScores(),
-		reversed:    make(map[string]bool),
 	}
 	err = s.scanPayments(ctx, p, b, serial)
 	s.warnOfNotes()

@@ -32,10 +32,10 @@ type Result struct {
 
 // ScoreList summarizes the file [Job.Scores].
 type ScoreList struct {
-	File     string `json:"file"`
-	IDs      int    `json:"ids"`     // number of distinct accounts in the file
-	Matched  int    `json:"matched"` // number of those that are in an output folder
-	Suspects bool   `json:"-"`       // the file has no score column, so its accounts get SuspectScore
+	File    string `json:"file"`
+	IDs     int    `json:"ids"`     // number of distinct accounts in the file
+	Matched int    `json:"matched"` // number of those that are in an output folder
+	Column  string `json:"-"`       // quoted name of the score column; if empty, accounts get SuspectScore
 }
 
 // LeftOut counts the rows excluded from scoring, by reason.

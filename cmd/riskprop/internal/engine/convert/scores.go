@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
@@ -80,7 +81,7 @@ func (r *scoreReader) begin(log Logger) error {
 	} else if err != nil {
 		return err
 	}
-	fields, err := sniff.ScoreListFields(row.Header, row.Row, r.finder.hasBank)
+	fields, guesses, err := sniff.ScoreListFields(row.Header, row.Row, r.finder.hasBank)
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", row.Name, row.HeaderLine, err)
 	}
@@ -96,11 +97,12 @@ func (r *scoreReader) begin(log Logger) error {
 			unused = append(unused, name)
 		}
 	}
-	r.list.Suspects = !row.has(columns.ListScore)
-	if name := row.Header[fields[columns.ListID]]; row.Line > row.HeaderLine && name != "account" {
-		log.Say("%s:%d is treated as a header, with the ids under %s.", row.Name, row.HeaderLine, ledger.Quote(name))
+	r.list.Column = row.Names[columns.ListScore]
+	if guesses != nil {
+		log.Warn("%s:%d is treated as a header, with %s: if that is right, name the columns account and score",
+			row.Name, row.HeaderLine, strings.Join(guesses, " and "))
 	}
-	if unused != nil && r.list.Suspects {
+	if unused != nil && !row.has(columns.ListScore) {
 		log.Warn("%s: the columns %s are not used, so every listed account is a suspect: "+
 			"if one has scores from 0 to 1, name it score", row.Name, ledger.QuoteAll(unused))
 	} else if unused != nil {
@@ -182,8 +184,8 @@ func (r *scoreReader) review(log Logger) {
 		report = r.row.problems.Addf
 	}
 	if missed := r.unmatched; missed.count > 0 {
-		report("listed ids that are not %s: %d of %d, the first in %s; spell ids and banks as in the payments "+
-			"(spreadsheets remove leading zeros), and name the ids' column account",
+		report("listed ids that are not %s: %d of %d, the first in %s; spell ids and banks as in the payments, "+
+			"including their case and leading zeros",
 			where, missed.count, r.list.IDs, missed.first)
 	}
 	if missed := r.folderless; missed.count > 0 {

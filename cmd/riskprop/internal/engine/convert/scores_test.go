@@ -27,7 +27,7 @@ func withScores(t *testing.T, mapping, bank, list string, tables ...string) outc
 	write(t, "map.yaml", mapping)
 	write(t, "payments.csv", pooledPayments)
 	write(t, "list.csv", list)
-	options := Options{Map: "map.yaml", Out: "out", Bank: config.Name(bank), Banks: 3, Scores: "list.csv",
+	options := Options{Map: "map.yaml", Out: "out", Bank: config.Name(bank), Banks: 3, Scores: []string{"list.csv"},
 		Files: []string{"payments.csv"}}
 	options.JSON = true
 	for _, text := range tables {
@@ -82,9 +82,15 @@ func TestScoreLists(t *testing.T) {
 		{"mallory\nK2\n", scores{"west/mallory": 1, "south/K2": 1}, 2, ""},
 		{"nl91 abna 0417 1643 00\n", scores{"west/NL91ABNA0417164300": 1}, 1, ""},
 		{"K2,0.25\nK1,0\nK2,0.250\n", scores{"south/K2": 0.25}, 2, ""},
+		{"K2,0.25,\nK1,1,\n", scores{"south/K2": 0.25, "north/K1": 1}, 2, ""},
 		{"K2;0,25\nK1;1\n", scores{"south/K2": 0.25, "north/K1": 1}, 2, ""},
 		{"Risk Score,Name,IBAN\n25 %,Smith,K2\n", scores{"south/K2": 0.25}, 1, ""},
-		{"node,probability\nK2,0.25\n", scores{"south/K2": 0.25}, 1, ""},
+		{"node,probability\nK2,0.25\n", scores{"south/K2": 0.25}, 1, `"probability"`},
+		{"account,cleared\nK2,1\n", scores{"south/K2": 1}, 1, `"cleared"`},
+		{"id,suspect\nK2,1\nK1,0\n", scores{"south/K2": 1}, 2, `"suspect"`},
+		{"id,account_age,score\nK2,7,1\n", scores{"south/K2": 1}, 1, ""},
+		{"malory\nK2\n", scores{"south/K2": 1}, 1, `"malory"`},
+		{"nr,suspect,score\n7,K2,1\n", scores{"south/K2": 1}, 1, ""},
 		{",id,account_no,risk_level,score\n0,7,K2,High,0.25\n", scores{"south/K2": 0.25}, 1, ""},
 		{"account,bank,score\n7,south,0.5\n7,north,0.25\nK1,,1\n",
 			scores{"south/7": 0.5, "north/7": 0.25, "north/K1": 1}, 3, ""},
@@ -163,7 +169,8 @@ func TestScoreListOfOneBank(t *testing.T) {
 func TestScoreListWithCustomers(t *testing.T) {
 	mapping := plainMap + "accounts: {id: id, bank: bank, score: score}\n"
 	withScores(t, mapping, "", "K1,0\nmallory,0.75\n", "id,bank,score\nK1,north,0.25\nK2,south,0.5\n").wantSuccess(t)
-	if got, want := positiveScores(t), map[string]float64{"south/K2": 0.5, "west/mallory": 0.75}; !maps.Equal(got, want) {
+	want := map[string]float64{"south/K2": 0.5, "west/mallory": 0.75}
+	if got := positiveScores(t); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

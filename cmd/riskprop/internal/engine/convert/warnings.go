@@ -204,7 +204,8 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 		{f.unbooked, "rows whose status says that they were not booked",
 			"they are included unless you list that status under skip"},
 		{f.reversedStatus, "rows whose status says that they were reversed",
-			"they count as payments unless you list that status under skip, or under reversals if they undo other rows"},
+			"they count as payments unless you list that status under skip, " +
+				"or under reversals if they undo other rows"},
 		{f.unmarkedReversals, "rows whose kind suggests a reversal",
 			"they count as payments unless you list that kind under reversals"},
 		{netted.unmatched, "reversals that exceed the earlier payments between their accounts",

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
@@ -39,18 +39,20 @@ func ScoreColumns(header []string) (fields []int) {
 
 // ScoreListFields locates the columns [columns.ListID], [columns.ListBank] and [columns.ListScore]
 // of a list of suspects or scores, given its header and first row. A missing column has the index
-// -1. isBank reports whether a cell identifies a bank in the payments.
+// -1. isBank reports whether a cell identifies a bank in the payments. guesses describes each
+// choice that the header does not confirm.
 //
 // Columns are chosen by name if possible. Otherwise the bank is recognized by its value, the id is
 // the first remaining column, and the score is the only one that remains after that.
-func ScoreListFields(header, row []string, isBank func(string) bool) ([]int, error) {
-	var free []int
+func ScoreListFields(header, row []string, isBank func(string) bool) (fields []int, guesses []string, err error) {
+	headerless := header[0] == "column 1"
+	var free []int // fields without a role, except those left by a leading or trailing delimiter
 	for field, name := range header {
-		if name != "" {
+		if name != "" && (!headerless || row[field] != "") {
 			free = append(free, field)
 		}
 	}
-	fields := []int{columns.ListID: -1, columns.ListBank: -1, columns.ListScore: -1}
+	fields = []int{columns.ListID: -1, columns.ListBank: -1, columns.ListScore: -1}
 	var ambiguous error
 	// assign gives column the free field that passes test, unless it has one already.
 	assign := func(column int, test func(name, value string) bool) {
@@ -68,32 +70,42 @@ func ScoreListFields(header, row []string, isBank func(string) bool) ([]int, err
 		fields[column] = found[0]
 		free = slices.DeleteFunc(free, func(field int) bool { return field == found[0] })
 	}
-	for column, want := range []string{columns.ListID: "account", columns.ListBank: "bank", columns.ListScore: "score"} {
+	documented := []string{columns.ListID: "account", columns.ListBank: "bank", columns.ListScore: "score"}
+	for column, want := range documented {
 		assign(column, func(name, _ string) bool { return name == want })
 	}
 	assign(columns.ListScore, func(name, _ string) bool { return name == "riskscore" })
-	assign(columns.ListScore, func(name, _ string) bool { return scoreRole.fits(name) })
-	assign(columns.ListID, func(name, _ string) bool { return holderRole.fits(name) && name != "id" })
+	assign(columns.ListScore, func(name, _ string) bool { return scoreRole.fits(name) && len(header) > 1 })
+	assign(columns.ListID, func(name, value string) bool {
+		namesAccounts := holderRole.fits(name) && holderRole.whole(name) && name != "id"
+		return namesAccounts || (strings.TrimSuffix(name, "s") == "suspect" && !isFlag(value))
+	})
 	assign(columns.ListID, func(name, _ string) bool { return name == "id" })
+	assign(columns.ListID, func(name, _ string) bool { return holderRole.fits(name) })
 	assign(columns.ListBank, func(_, value string) bool { return len(header) > 1 && isBank(value) && !isNumber(value) })
 	assign(columns.ListBank, func(name, _ string) bool { return listBankRole.fits(name) })
 	if fields[columns.ListID] < 0 {
 		if len(free) == 0 {
-			return nil, errors.New("no column has the account ids: add one, and name it account")
+			return nil, nil, errors.New("no column has the account ids: add one, and name it account")
 		}
 		fields[columns.ListID], free = free[0], free[1:]
+		guesses = append(guesses, "the ids under "+ledger.Quote(header[fields[columns.ListID]]))
 	}
-	headerless := header[0] == "column 1"
 	if headerless && len(free) > 1 {
-		return nil, errors.New("the list has too many columns to do without a header: " +
+		return nil, nil, errors.New("the list has too many columns to do without a header: " +
 			"list one id on each line, or add a header with the names account, score and bank")
 	}
 	// A column of flags or larger numbers is taken as the score too, so that it is refused. Ignoring
 	// it would turn the accounts that it clears into suspects.
-	assign(columns.ListScore, func(_, value string) bool {
-		_, isFlag := cell.ParseFlag(value)
-		_, err := tabular.ParseScore(value)
-		return len(free) == 1 && (err == nil || isFlag || (headerless && value != ""))
-	})
-	return fields, ambiguous
+	if fields[columns.ListScore] < 0 && len(free) == 1 {
+		value := row[free[0]]
+		if _, err := tabular.ParseScore(value); err == nil || isFlag(value) || headerless {
+			fields[columns.ListScore] = free[0]
+			guesses = append(guesses, "the scores under "+ledger.Quote(header[free[0]]))
+		}
+	}
+	if headerless {
+		guesses = nil // the order of the columns is documented
+	}
+	return fields, guesses, ambiguous
 }
