@@ -158,12 +158,13 @@ func TestZeroValuesAreRefused(t *testing.T) {
 
 func TestLocalWarnsOfUnmatchedPayments(t *testing.T) {
 	paid := []riskprop.Payment{{FromBank: "alice", From: "a", ToBank: "bob", To: "b", Amount: 10}}
-	for want, bobLists := range map[int][]riskprop.Payment{0: paid, 2: nil} {
+	onward := []riskprop.Payment{{FromBank: "bob", From: "b", ToBank: "charlie", To: "c", Amount: 10}}
+	for want, bobLists := range map[int][]riskprop.Payment{0: {paid[0], onward[0]}, 2: onward} {
 		warnings := 0
 		must(riskprop.Local{Plaintext: true, Banks: map[string]riskprop.Data{
 			"alice":   riskprop.Records{Accounts: []riskprop.Account{{ID: "a", Score: 0.9}}, Payments: paid},
 			"bob":     riskprop.Records{Accounts: []riskprop.Account{{ID: "b"}}, Payments: bobLists},
-			"charlie": riskprop.Records{Accounts: []riskprop.Account{{ID: "c"}}},
+			"charlie": riskprop.Records{Accounts: []riskprop.Account{{ID: "c"}}, Payments: onward},
 		}, Hooks: riskprop.Hooks{Progress: func(e riskprop.Event) {
 			if e.Kind == riskprop.Warning {
 				warnings++
