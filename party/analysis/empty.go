@@ -18,8 +18,8 @@ func (r *Result) WhyEmpty() string {
 			"use one period (time.period: all in the mapping), or fewer iterations", r.Run.Bank)
 	case r.Run.Session != "":
 		return fmt.Sprintf("all initial scores are 0 at %s, and its released scores show no risk from other banks: %s",
-			r.Run.Bank, config.ScoresAdvice)
+			r.Run.Bank, config.ScoresRemedy)
 	}
 	return fmt.Sprintf("all initial scores are 0 at %s, so there is no risk to propagate: %s",
-		r.Run.Bank, config.ScoresAdvice)
+		r.Run.Bank, config.ScoresRemedy)
 }

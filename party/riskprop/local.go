@@ -129,7 +129,7 @@ func (r *localRun) warnIfEmpty() {
 		}
 	}
 	if !scored {
-		r.Hooks.Notify(Warning, "all initial scores are 0, so there is no risk to propagate: %s", config.ScoresAdvice)
+		r.Hooks.Notify(Warning, "all initial scores are 0, so there is no risk to propagate: %s", config.ScoresRemedy)
 	}
 }
 

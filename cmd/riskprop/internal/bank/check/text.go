@@ -20,7 +20,7 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 	u.Say("Accounts with an initial score above 0: %d. With income: %d.", f.Scored, f.WithIncome)
 	if f.Scored == 0 {
 		u.Say("All initial scores are 0, so this bank has no risk to pass on. Is that intended?")
-		u.Say("If not, %s.", config.ScoresAdvice)
+		u.Say("If not, %s.", config.ScoresRemedy)
 	}
 	u.WarnEach(f.Warnings)
 	f.sayIncome(u, t)

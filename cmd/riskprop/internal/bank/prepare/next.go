@@ -83,10 +83,10 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	switch {
 	case r.Scored:
 	case pooled:
-		u.Warn("all initial scores are 0, so there is no risk to propagate: %s", config.ScoresAdvice)
+		u.Warn("all initial scores are 0, so there is no risk to propagate: %s", config.ScoresRemedy)
 	default: // a single bank may have only zero scores, since a model or other banks can supply the risk
 		u.Say("All initial scores are 0, so any risk must come from other banks. To supply some, %s.",
-			config.ScoresAdvice)
+			config.ScoresRemedy)
 	}
 	if others := otherBanks(dir, r); pooled && others != nil {
 		u.Warn("%s already held the banks %s, which a run on this folder would include: "+
