@@ -35,7 +35,7 @@ func TestPartyOutputOmitsAccountIDs(t *testing.T) {
 	}
 }
 
-// A party whose data call the other members by their BICs warns of it, in its output and its report.
+// A party whose data call the other members by their BICs warns in its output and its report.
 func TestPartyWarnsThatItIsIsolated(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.writeData(t, "charlie", "acc-c1,0.3125\n",

@@ -88,13 +88,15 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 		u.Say("All initial scores are 0, so any risk must come from other banks. To supply some, %s.",
 			config.ScoresRemedy)
 	}
-	if others := otherBanks(dir, r); pooled && others != nil {
-		u.Warn("%s already held the banks %s, which a run on this folder would include: "+
-			"move them away, or prepare again with --out %s", dir, ledger.QuoteAll(others), unusedFolder())
-		return
-	}
-	if pooled && !r.Scored { // the warning above has the next step
-		return
+	if pooled {
+		others := otherBanks(dir, r)
+		if others != nil {
+			u.Warn("%s already held the banks %s, which a run on this folder would include: "+
+				"move them away, or prepare again with --out %s", dir, ledger.QuoteAll(others), unusedFolder())
+		}
+		if others != nil || !r.Scored { // a warning has given the next step
+			return
+		}
 	}
 	if len(r.Folders) >= schema.MinMembers {
 		u.Say("Next, compute the joint scores: riskprop demo --data %s", human.ShellWord(dir))

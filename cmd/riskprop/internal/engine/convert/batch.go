@@ -276,7 +276,7 @@ func (p *paymentParser) fork() *paymentParser {
 	row := new(*p.row)
 	row.forked = true
 	row.problems = new(ledger.Problems)
-	row.blanks = make(map[string]bool)
+	row.blanks = make(cellCache)
 
 	f := new(*p)
 	f.row = row
@@ -285,7 +285,7 @@ func (p *paymentParser) fork() *paymentParser {
 	f.times.row = row
 	f.times.clock = new(cell.NewClock(p.times.clock.Time))
 	f.hasher.joined = nil
-	f.reversed = make(map[string]bool)
+	f.reversed = make(cellCache)
 	return f
 }
 

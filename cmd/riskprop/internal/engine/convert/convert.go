@@ -21,8 +21,10 @@
 //
 // # Rules
 //
-// See docs/data.md and docs/formats.md for the full rules. Ids other than IBANs are kept unchanged,
-// including leading zeros. Payments with the same payer, payee, period and kind are summed.
+// See docs/data.md and docs/formats.md for the full rules. Ids other than IBANs keep their
+// spelling, including leading zeros, unless two differ only in case (twins.go). Payments with the
+// same payer, payee, period and kind are summed.
+//
 // Self-payments, zero amounts and cash withdrawals affect no score and are omitted. With
 // [Job.Days], however, payments are summed by day, and withdrawals are kept for the investigators'
 // report. Cash deposits become the account's own funds.

@@ -57,7 +57,10 @@ func runWith(t *testing.T, options Options) outcome {
 	t.Helper()
 	stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
 	u := ui.New(stdout, stderr, nil)
-	err := errors.Join(options.AfterApply(u), options.Run(t.Context(), u))
+	if options.JSON {
+		u.OnlyJSON()
+	}
+	err := options.Run(t.Context(), u)
 	if _, there := os.Stat(string(options.Out)); err != nil && there == nil {
 		t.Error("something was written in spite of an error")
 	}
@@ -272,7 +275,8 @@ accounts: {id: id, score: score}
 	prepare(t, text, "id;score\n1;0,25\n", "from;to;amount\n1;2;1\n").wantProblem(t,
 		`account "2" of bank "a" receives money on line 2 but is not in any accounts table`)
 	prepare(t, text, "id;score\n1;1\n", "from;to;amount\n1;2;1\n").wantProblem(t, "--scores")
-	prepare(t, text, "id;score\n1;25\n", "from;to;amount\n1;1;1\n").wantProblem(t, `t1.csv:2: column score: the score must be between 0 and 1`)
+	prepare(t, text, "id;score\n1;25\n", "from;to;amount\n1;1;1\n").wantProblem(t,
+		`t1.csv:2: column score: the score must be between 0 and 1 (rescale the column, or remove it), found "25"`)
 	prepare(t, text, "id;score\n1;1\n1;0\n", "from;to;amount\n1;1;1\n").
 		wantProblem(t, `t1.csv:3: column id: duplicate account with different values`)
 }

@@ -26,9 +26,9 @@ type cursor struct {
 	*tables.Table
 	columns.Binding
 	layout *layout
-	status []int           // fields that may hold a payment status
-	used   []int           // fields that are mapped or inspected for warnings
-	blanks map[string]bool // cached results of [cursor.blank], by cell text
+	status []int     // fields that may hold a payment status
+	used   []int     // fields that are mapped or inspected for warnings
+	blanks cellCache // results of isMissingMark
 
 	// network.watch sets these fields in order to inspect columns beyond the mapped ones.
 	shapes *sniff.Detector
@@ -135,14 +135,26 @@ func (c *cursor) blank(column int) bool {
 	if text == "" || cell.IsDigit(text[len(text)-1]) {
 		return text == ""
 	}
-	blank, cached := c.blanks[text]
+	return c.blanks.get(text, isMissingMark)
+}
+
+func isMissingMark(text string) bool {
+	return tabular.IsPlaceholder(text) && !cell.IsFailedLookup(text)
+}
+
+// cellCache holds the results of one slow test, by cell text. Its size is bounded.
+type cellCache map[string]bool
+
+// get returns test(text), from the cache if possible.
+func (c cellCache) get(text string, test func(string) bool) bool {
+	result, cached := c[text]
 	if !cached {
-		blank = tabular.IsPlaceholder(text) && !cell.IsFailedLookup(text)
-		if len(c.blanks) < 1000 && len(text) <= ledger.MaxID {
-			c.blanks[strings.Clone(text)] = blank
+		result = test(text)
+		if len(c) < 1000 && len(text) <= ledger.MaxID {
+			c[strings.Clone(text)] = result
 		}
 	}
-	return blank
+	return result
 }
 
 // place returns the file and line of the current row.

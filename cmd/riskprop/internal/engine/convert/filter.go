@@ -61,15 +61,7 @@ func (p *paymentParser) checkReversed() {
 		if field == p.row.Fields[columns.Kind] { // kinds have a warning of their own
 			continue
 		}
-		status := p.row.Row[field]
-		reversed, cached := p.reversed[status]
-		if !cached {
-			reversed = cell.IsReversal(status)
-			if len(p.reversed) < 1000 && len(status) <= ledger.MaxID {
-				p.reversed[strings.Clone(status)] = reversed
-			}
-		}
-		if reversed {
+		if status := p.row.Row[field]; p.reversed.get(status, cell.IsReversal) {
 			p.findings.reversedStatus.addValue(p.row, p.row.Header[field]+": "+status)
 			return
 		}

@@ -143,7 +143,7 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 			case !known:
 				continue // the account receives no money, so it needs no score
 			}
-			if !f.scored.Load() && isPositive(l.score) {
+			if !f.scored.Load() && scoreValue(l.score) > 0 {
 				f.scored.Store(true)
 			}
 			row := []string{a.id, l.score, l.funds}
@@ -152,9 +152,10 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 	})
 }
 
-func isPositive(score string) bool {
+// scoreValue returns the number that score represents.
+func scoreValue(score string) float64 {
 	x, _ := strconv.ParseFloat(score, 64) // scores were validated when they were read
-	return x > 0
+	return x
 }
 
 // cashRatio returns the fraction of a's incoming money that is cash. ScoreConstant is added to the

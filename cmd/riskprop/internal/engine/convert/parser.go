@@ -34,7 +34,7 @@ type paymentParser struct {
 	times   timeReader
 
 	signs    [2]struct{ positive, negative bool } // signs seen in this file on credits [0] and debits [1]
-	reversed map[string]bool                      // cached results of [cell.IsReversal], by status
+	reversed cellCache                            // results of [cell.IsReversal]
 	parsed   parsedRow
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/convert/preset"
@@ -82,9 +83,9 @@ func (n *network) readList(ctx context.Context, s *scanner) error {
 	err := s.scanList(ctx, list.add)
 	s.warnOfNotes()
 	list.check(s.log, n.mapping.Sources != nil)
-	if named := sniff.ScoreColumns(s.row.Header); named != nil && !s.row.has(columns.ListScore) {
+	if at := slices.IndexFunc(s.row.Header, sniff.NamesScore); at >= 0 && !s.row.has(columns.ListScore) {
 		s.log.Say("The column %s of %s is not used, since the mapping has no accounts.score.",
-			ledger.Quote(s.row.Header[named[0]]), s.row.Name)
+			ledger.Quote(s.row.Header[at]), s.row.Name)
 	}
 	return err
 }
@@ -105,7 +106,7 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 
 	p := &paymentParser{
 		row: row, layout: row.layout, kinds: n.kinds, findings: n.findings,
-		reversed: make(map[string]bool),
+		reversed: make(cellCache),
 		hasher:   rowHasher{idSeeds: n.duplicates.versions.seeds, rowSeed: n.duplicates.repeats.seed},
 		parties:  n.newAccountReader(row),
 		amounts:  n.newAmountReader(row),

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
@@ -44,7 +43,7 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 		problems.Add(err)
 		return nil
 	}
-	r.row = &cursor{Table: table, layout: new(layout), blanks: make(map[string]bool), problems: problems}
+	r.row = &cursor{Table: table, layout: new(layout), blanks: make(cellCache), problems: problems}
 	if err := r.begin(job.Log); err != nil {
 		problems.Add(err)
 		return table.Close()
@@ -145,7 +144,7 @@ func (r *scoreReader) add() {
 	case given.line == 0:
 		*given = givenScore{score, row.Line}
 		r.count(account, name)
-	case !sameScore(given.score, score):
+	case scoreValue(given.score) != scoreValue(score):
 		row.fail(columns.ListScore, fmt.Sprintf("line %d gives the account %s the score %s (keep only one row)",
 			given.line, ledger.Quote(row.text(columns.ListID)), given.score))
 	}
@@ -193,11 +192,4 @@ func (r *scoreReader) review(log Logger) {
 			"to use their scores, raise --banks, or list their bank's code under banks in the mapping",
 			missed.count, r.list.IDs, missed.first)
 	}
-}
-
-// sameScore reports whether two results of [cursor.score], such as 0.5 and 0.50, are equal.
-func sameScore(a, b string) bool {
-	x, _ := strconv.ParseFloat(a, 64) // scores were validated when they were read
-	y, _ := strconv.ParseFloat(b, 64)
-	return x == y
 }

@@ -75,7 +75,7 @@ func (l *layout) open(file string) (*cursor, error) {
 	if err != nil {
 		return nil, withRemedy(err)
 	}
-	c := &cursor{Table: opened, layout: l, blanks: make(map[string]bool)}
+	c := &cursor{Table: opened, layout: l, blanks: make(cellCache)}
 	c.Binding, err = columns.Bind(&l.Source, c.Header)
 	if err == nil && c.Patterns != nil && !columns.MatchesPath(c.Patterns, file) {
 		err = fmt.Errorf("the path does not match files: %s", ledger.QuoteAll(c.Patterns))

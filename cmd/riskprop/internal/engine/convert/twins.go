@@ -48,10 +48,10 @@ func (n *network) mergeTwins(problems *ledger.Problems) {
 }
 
 // mustMerge reports whether the converter has to merge account i with a twin. In a pooled file it
-// always does, since twins can be at different synthetic banks. In one bank's export it does so only
-// for rows of accounts.csv, where a party refuses twins. A party merges the other twins itself.
-// Merging them here could change how payments are summed and netted, and monthly can recover a
-// stored month only if the export yields the same data again.
+// always does, since twins can be at different synthetic banks. In one bank's export it does so
+// only for rows of accounts.csv, where a party refuses twins. A party merges the other twins
+// itself. Merging them here could change how payments are summed and netted, and monthly can
+// recover a stored month only if the export yields the same data again.
 func (n *network) mustMerge(i uint32) bool {
 	a := n.accounts.list[i]
 	_, listed := n.accounts.listed[i]

@@ -218,6 +218,13 @@ func newRole(name, best, not string, values func(string) bool, strict bool) role
 // fits reports whether a column name, normalized by tabular.Fold, suggests the role.
 func (r role) fits(name string) bool { return r.name(name) && !r.not(name) }
 
+// except returns a copy of r that also rejects the names for which test is true.
+func (r role) except(test func(string) bool) role {
+	not := r.not
+	r.not = func(name string) bool { return test(name) || not(name) }
+	return r
+}
+
 // count returns the number of names in header that suggest the role.
 func (r role) count(header []string) (n int) {
 	for _, name := range header {
@@ -259,7 +266,9 @@ var (
 	counterpartyRole = newRole(otherWords, accountWords, notAnID+"|"+bankWords, cell.IsIBAN, false)
 	holderRole       = newRole(accountWords+"|^id$", `auftrag|own|eigen`,
 		notAnID+"|"+bankWords+"|"+otherWords, cell.IsIBAN, false)
-	partyRole = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords, "", notAnID, nil, false)
+	// accountRole is holderRole without a bare "id", which may be a row number.
+	accountRole = holderRole.except(func(name string) bool { return name == "id" })
+	partyRole   = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords, "", notAnID, nil, false)
 
 	amountRole = newRole(amountWords, `^(amount|betrag|bedrag|montant)(eur)?$`,
 		`orig|ursprung|oorspr|fee|balance`, isNumber, true)

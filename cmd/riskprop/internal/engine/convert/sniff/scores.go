@@ -27,15 +27,8 @@ func ScoreListOptions(isAccount func(string) bool) tabular.Options {
 	}}
 }
 
-// ScoreColumns returns the indices of the names in header that suggest a score.
-func ScoreColumns(header []string) (fields []int) {
-	for field, name := range header {
-		if scoreRole.fits(tabular.Fold(name)) {
-			fields = append(fields, field)
-		}
-	}
-	return fields
-}
+// NamesScore reports whether a column name suggests a score.
+func NamesScore(name string) bool { return scoreRole.fits(tabular.Fold(name)) }
 
 // ScoreListFields locates the columns [columns.ListID], [columns.ListBank] and [columns.ListScore]
 // of a list of suspects or scores, given its header and first row. A missing column has the index
@@ -77,7 +70,7 @@ func ScoreListFields(header, row []string, isBank func(string) bool) (fields []i
 	assign(columns.ListScore, func(name, _ string) bool { return name == "riskscore" })
 	assign(columns.ListScore, func(name, _ string) bool { return scoreRole.fits(name) && len(header) > 1 })
 	assign(columns.ListID, func(name, value string) bool {
-		namesAccounts := holderRole.fits(name) && holderRole.whole(name) && name != "id"
+		namesAccounts := accountRole.fits(name) && accountRole.whole(name)
 		return namesAccounts || (strings.TrimSuffix(name, "s") == "suspect" && !isFlag(value))
 	})
 	assign(columns.ListID, func(name, _ string) bool { return name == "id" })
@@ -95,8 +88,8 @@ func ScoreListFields(header, row []string, isBank func(string) bool) (fields []i
 		return nil, nil, errors.New("the list has too many columns to do without a header: " +
 			"list one id on each line, or add a header with the names account, score and bank")
 	}
-	// A column of flags or larger numbers is taken as the score too, so that it is refused. Ignoring
-	// it would turn the accounts that it clears into suspects.
+	// A column of flags or larger numbers is taken as the score too, so that it is refused.
+	// Ignoring it would turn the accounts that it clears into suspects.
 	if fields[columns.ListScore] < 0 && len(free) == 1 {
 		value := row[free[0]]
 		if _, err := tabular.ParseScore(value); err == nil || isFlag(value) || headerless {

@@ -1,6 +1,7 @@
 // Package sniff guesses what a table holds from its file name, its header and its rows.
 // [SuggestMapping] drafts a mapping from these guesses, for riskprop prepare --suggest. The
-// converter uses them only to detect tables that a mapping seems to describe incorrectly.
+// converter uses them to detect tables that a mapping seems to describe incorrectly, and to locate
+// the columns of a list of scores, which has no mapping.
 package sniff
 
 import (
@@ -244,9 +245,7 @@ func (d *draft) party(key string, c choice) *profile {
 }
 
 func (d *draft) anotherAccount() choice {
-	r := holderRole
-	r.not = func(name string) bool { return name == "id" || holderRole.not(name) } // a bare id identifies the row
-	c := d.byName(r)
+	c := d.byName(accountRole)
 	if c.profile != nil {
 		c.warning = "its name does not say whose account this is"
 	}

@@ -133,8 +133,7 @@ func rowsDiffer(columns []*profile, a, b int) bool {
 // holder drafts the "account" column for statements that leave the payer or payee empty when it is
 // the account holder.
 func (d *draft) holder(payer, payee *profile, directed bool) *profile {
-	r := holderRole
-	r.not = func(name string) bool { return name == "id" || holderRole.not(name) || namesSide(name) }
+	r := accountRole.except(namesSide)
 	c := d.find(r)
 	if c.profile == nil || payer.cells == nil || payee.cells == nil || r.not(c.folded) {
 		return nil
