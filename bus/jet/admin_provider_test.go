@@ -139,7 +139,7 @@ func TestPlacementIsInherited(t *testing.T) {
 // cause in Outage.
 func TestNoJetStream(t *testing.T) {
 	t.Parallel()
-	nc := jet.ConnectBare(t)
+	nc := jet.ConnectWithoutJetStream(t)
 	err := jet.Prepare(t.Context(), nc, jet.LogConfig{Name: "R", RetryFor: time.Hour})
 	if p, ok := errors.AsType[*jet.Problem](err); !ok || !strings.Contains(p.Remedy, "-js") {
 		t.Errorf("Prepare = %v", err)
@@ -160,7 +160,7 @@ func TestNoJetStream(t *testing.T) {
 func TestMissingLogBehindALeafNode(t *testing.T) {
 	t.Parallel()
 	for _, prefix := range []string{jet.MemberAPIPrefix, jet.DefaultAPIPrefix} {
-		nc := jet.ConnectBare(t)
+		nc := jet.ConnectWithoutJetStream(t)
 		if prefix == jet.DefaultAPIPrefix {
 			respond(t, nc, "$JS.API.INFO", "{}", 0)
 		}
@@ -168,7 +168,8 @@ func TestMissingLogBehindALeafNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if exists, err := log.Answers(t.Context(), []string{"a"}); exists || err != nil {
+		respond(t, nc, prefix+".DIRECT.GET.R-HEADS-a.>", "head", 0)
+		if exists, err := log.Sibling("MISSING").Answers(t.Context(), []string{"a"}); exists || err != nil {
 			t.Errorf("%s: %t, %v", prefix, exists, err)
 		}
 	}

@@ -243,7 +243,10 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 	if err != nil {
 		return nil, err
 	}
-	o := &operator{Log: l, want: cfg, cluster: InCluster(nc), replicas: 1, trial: l.isTrial()}
+	o := &operator{Log: l, want: cfg, replicas: 1, trial: l.isTrial()}
+	if o.cluster, err = l.storedInCluster(ctx); err != nil {
+		return nil, err
+	}
 	if o.cluster {
 		o.replicas = clusterReplicas
 	}

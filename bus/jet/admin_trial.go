@@ -159,5 +159,12 @@ func (l *Log) checkNotTornDown(ctx context.Context) error {
 	if _, err := l.js.Stream(ctx, l.cfg.Stream); !errors.Is(err, jetstream.ErrStreamNotFound) {
 		return nil
 	}
-	return problem("the trial's log "+l.cfg.Stream+" was deleted", "set up a new one with riskprop demo --setup")
+	gone := problem("the trial's log "+l.cfg.Stream+" was deleted", "set up a new one with riskprop demo --setup")
+	// A leaf node with JetStream answers by itself, unless it maps the request to its hub's domain.
+	jetStream, _ := l.nc.ConnectedServerJetStream()
+	if domain := l.nc.ConnectedDomain(); jetStream && (domain != "" || MayForward(l.nc)) {
+		gone.Cause += fmt.Sprintf(", or is outside this server's JetStream domain %.64q", domain)
+		gone.Remedy += ", or see docs/nats.md#leaf-nodes"
+	}
+	return gone
 }

@@ -170,7 +170,10 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 		if err != nil {
 			return err
 		}
-		server := v.leader(consumer.Cluster)
+		server := s.servers[0] // a standalone server does not name itself in a consumer's info
+		if consumer.Cluster != nil {
+			server = consumer.Cluster.Leader
+		}
 		if i := slices.Index(left, server); i >= 0 {
 			left = slices.Delete(left, i, i+1)
 			var lost uint64

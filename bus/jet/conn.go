@@ -1,9 +1,11 @@
 package jet
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -64,6 +66,11 @@ func Options(name string, handlers ...func(error)) []nats.Option {
 // InboxPrefix returns the first token of the named party's default reply subjects.
 func InboxPrefix(name string) string {
 	return "_INBOX_" + name
+}
+
+// inboxPrefixOf returns the prefix of nc's reply subjects, without a final dot.
+func inboxPrefixOf(nc *Conn) string {
+	return cmp.Or(nc.Opts.InboxPrefix, strings.TrimSuffix(nats.InboxPrefix, "."))
 }
 
 // InProcess is a server in this process, such as natsserver.Server.

@@ -130,7 +130,7 @@ func (l *Log) Outage() (Outage, bool) {
 	// An outdated server may be causing the outage. The client may have switched servers since New
 	// checked the version.
 	if version := l.nc.ConnectedServerVersion(); out && version != "" {
-		if old := versionProblem(version, l.cfg.APIPrefix == MemberAPIPrefix, InCluster(l.nc)); old != nil {
+		if old := connectedVersionProblem(l.nc, version, l.cfg.APIPrefix == MemberAPIPrefix); old != nil {
 			present.Err = fmt.Errorf("%w (%w)", old, present.Err)
 		}
 	}

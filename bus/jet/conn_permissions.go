@@ -34,13 +34,13 @@ func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []
 		if slices.Contains(denied, p.pattern) {
 			continue
 		}
-		allowed, err := p.try(nc)
+		missing, err := p.try(nc)
 		if err != nil {
 			return nil, translate(err)
 		}
-		if !allowed {
+		if missing != nil {
 			denied = append(denied, p.pattern)
-			problems = append(problems, p.problem())
+			problems = append(problems, missing)
 		}
 	}
 	return problems, nil
@@ -49,8 +49,8 @@ func CheckPermissions(ctx context.Context, nc *Conn, cfg LogConfig) (problems []
 // MayReceive reports whether nc has permission to subscribe to its reply subjects. If the
 // connection is lost, MayReceive returns true and lets the next request report the error.
 func MayReceive(nc *Conn) bool {
-	allowed, _ := permission{subject: nc.NewInbox() + ".*", subscribe: true}.try(nc)
-	return allowed
+	missing, _ := permission{subject: nc.NewInbox() + ".*", subscribe: true}.try(nc)
+	return missing == nil
 }
 
 // permissions returns the permissions that the parties need, each with a sample subject to test.
@@ -68,7 +68,7 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 		}
 	}
 	for _, reader := range cfg.readers() {
-		inbox := l.nc.Opts.InboxPrefix
+		inbox := inboxPrefixOf(l.nc)
 		if inbox == InboxPrefix(l.nc.Opts.Name) { // by default, each party has its own inbox prefix
 			inbox = InboxPrefix(reader)
 		}
@@ -90,9 +90,9 @@ func (l *Log) permissions(cfg LogConfig) (all []permission) {
 		effect: "the banks cannot read the servers' clock"})
 }
 
-// try reports whether the server permits p.subject. The server processes a connection's messages in
-// order, so any violation has been reported by the time Flush returns.
-func (p permission) try(nc *Conn) (allowed bool, err error) {
+// try returns a problem if the server denies p.subject. The server processes a connection's
+// messages in order, so any violation has been reported by the time Flush returns.
+func (p permission) try(nc *Conn) (missing *Problem, err error) {
 	if p.subscribe {
 		var sub *nats.Subscription
 		if sub, err = nc.SubscribeSync(p.subject); err == nil {
@@ -106,7 +106,15 @@ func (p permission) try(nc *Conn) (allowed bool, err error) {
 		err = nc.Flush()
 	}
 	last := nc.LastError()
-	return !errors.Is(last, nats.ErrPermissionViolation) || !strings.Contains(last.Error(), `"`+p.subject+`"`), err
+	if !errors.Is(last, nats.ErrPermissionViolation) {
+		return nil, err
+	}
+	violation, prefix := unmapDomain(last.Error())
+	if !strings.Contains(violation, `"`+p.subject+`"`) {
+		return nil, err
+	}
+	p.pattern = strings.Replace(p.pattern, DefaultAPIPrefix, prefix, 1)
+	return p.problem(), err
 }
 
 func (p permission) problem() *Problem {

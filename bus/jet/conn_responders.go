@@ -20,9 +20,10 @@ func (l *Log) explain(ctx context.Context, err error) error {
 	}
 	if l.lacksJetStream(ctx) {
 		p := problem("the server has no JetStream, and cannot reach a server that has it",
-			"start it with nats-server -js, or connect to the servers that store the log; "+
-				"for a leaf node, see docs/nats.md")
-		if l.cfg.RetryFor == Forever || InCluster(l.nc) { // allow retries, since JetStream may become available again
+			"start it with nats-server -js, or connect to the servers that store the log; "+leafAdvice)
+		// Allow retries if a route or a leaf node's link may bring JetStream back.
+		linked := l.nc.ConnectedClusterName() != "" || l.lastReceived.Load() != nil
+		if linked || l.cfg.RetryFor == Forever {
 			p.wraps = []error{err}
 		}
 		return p
@@ -35,7 +36,7 @@ func (l *Log) explain(ctx context.Context, err error) error {
 	if _, explained := errors.AsType[*Problem](err); explained {
 		return err
 	}
-	return errNoResponse("the log "+l.cfg.Stream, err)
+	return errNoResponse("the log "+l.cfg.Stream, err, l.silenceAdvice())
 }
 
 // lacksJetStream reports whether JetStream is unavailable through the connected server. A leaf node

@@ -144,11 +144,14 @@ func (l *Log) retry(
 // not acknowledge writes.
 func (l *Log) explainTimeout(err error, subjects []string) error {
 	write := len(subjects) > 0 && !strings.HasPrefix(subjects[0], l.api(""))
-	if write && l.nc.IsConnected() && !InCluster(l.nc) {
+	if write && l.onOnlyServer() {
 		const cause = "the server %q does not acknowledge writes, so its disk is full, failing or overloaded"
 		return problem(fmt.Sprintf(cause, l.nc.ConnectedServerName()), "if this persists, "+diskAdvice, err)
 	}
 	const causes = "the servers are electing a leader, overloaded, cut off or out of disk space"
+	if MayForward(l.nc) {
+		return fmt.Errorf("%w: %s; %s", err, causes, leafAdvice)
+	}
 	return fmt.Errorf("%w: %s (run riskprop doctor)", err, causes)
 }
 

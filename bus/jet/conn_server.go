@@ -18,10 +18,13 @@ const maxAppendHeaders = 64
 
 // InCluster reports whether the connected server belongs to a cluster. A standalone server with a
 // leaf node connection reports its own name as the cluster name, and is not considered a cluster.
-func InCluster(nc *Conn) bool {
-	cluster := nc.ConnectedClusterName()
-	return cluster != "" && cluster != nc.ConnectedServerName()
-}
+func InCluster(nc *Conn) bool { return isCluster(nc.ConnectedClusterName(), nc.ConnectedServerName()) }
+
+// isCluster reports whether the named server, which reports the given cluster name, is in a cluster.
+func isCluster(cluster, server string) bool { return cluster != "" && cluster != server }
+
+// onOnlyServer reports whether l is connected to a standalone server that stores the log itself.
+func (l *Log) onOnlyServer() bool { return l.nc.IsConnected() && !InCluster(l.nc) && !MayForward(l.nc) }
 
 // requireVersion returns a Problem if version is malformed or older than 2.minor.patch.
 func requireVersion(version string, minor, patch int, purpose string) *Problem {
@@ -58,11 +61,33 @@ func versionProblem(version string, member, cluster bool) *Problem {
 	return reset
 }
 
-// CheckSnapshots returns an error that wraps [ErrVersion] if the connected server is too old for
-// [Save] and [Restore].
+// connectedVersionProblem is like versionProblem for the connected server, which has the given
+// version. A leaf node need not support consumer resets unless it stores the log, which one with
+// JetStream may do.
+func connectedVersionProblem(nc *Conn, version string, member bool) *Problem {
+	if !MayForward(nc) {
+		return versionProblem(version, member, InCluster(nc))
+	}
+	jetStream, _ := nc.ConnectedServerJetStream()
+	if p := versionProblem(version, false, false); p != nil || !jetStream {
+		return p
+	}
+	p := versionProblem(version, member, false)
+	if p != nil {
+		p.Cause += " (unless this leaf node only forwards requests)"
+		p.Warning = true
+	}
+	return p
+}
+
+// CheckSnapshots returns an error that wraps [ErrVersion] if the connected server stores the log
+// and is too old for [Save] and [Restore].
 func CheckSnapshots(nc *Conn) error {
 	version := nc.ConnectedServerVersion() // empty while reconnecting
-	if p := requireVersion(version, 15, 0, "log backup, log check and log restore need"); p != nil && version != "" {
+	if version == "" || MayForward(nc) {
+		return nil
+	}
+	if p := requireVersion(version, 15, 0, "log backup, log check and log restore need"); p != nil {
 		return p
 	}
 	return nil
@@ -78,7 +103,7 @@ func serverProblems(nc *Conn, size int, sharedAccount bool) (problems []*Problem
 	if err != nil || version == "" {
 		return nil // the next request reports the outage
 	}
-	if p := versionProblem(version, !sharedAccount, InCluster(nc)); p != nil {
+	if p := connectedVersionProblem(nc, version, !sharedAccount); p != nil {
 		problems = append(problems, p)
 	}
 	if have := nc.MaxPayload(); have < int64(size+maxAppendHeaders) {

@@ -14,14 +14,18 @@ import (
 // greeter is a server that only sends its greeting and answers pings.
 type greeter struct{ version, cluster string }
 
-const greeterName = "n1"
+// Special values of greeter.cluster.
+const (
+	greeterName = "n1"   // a standalone leaf node, which reports its own name
+	noJetStream = "bare" // a server without JetStream
+)
 
 func (g greeter) InProcessConn() (net.Conn, error) {
 	client, server := net.Pipe()
 	go func() {
 		defer server.Close()
-		fmt.Fprintf(server, `INFO {"server_name":%q,"version":%q,"cluster":%q,"max_payload":1048576}`+"\r\n",
-			greeterName, g.version, g.cluster)
+		fmt.Fprintf(server, `INFO {"server_name":%q,"version":%q,"cluster":%q,"jetstream":%t,"max_payload":1048576}`+"\r\n",
+			greeterName, g.version, g.cluster, g.cluster != noJetStream)
 		for lines := bufio.NewScanner(server); lines.Scan(); {
 			if lines.Text() == "PING" {
 				fmt.Fprint(server, "PONG\r\n")
@@ -43,6 +47,10 @@ func TestMinimumServerVersions(t *testing.T) {
 		{"2.14.4", ""}:      {true, true, true, false},
 		{"2.14.11", ""}:     {true, true, true, false},
 		{"2.15.0-RC.1", ""}: {true, true, true, true},
+
+		{"2.9.25", noJetStream}:  {snapshots: true},
+		{"2.10.27", noJetStream}: {true, true, true, true},
+		{"2.10.27", greeterName}: {true, true, false, true},
 	} {
 		nc, err := ConnectInProcess(server, "alice")
 		if err != nil {
@@ -106,9 +114,8 @@ func TestNewReportsDroppedConnection(t *testing.T) {
 	}
 }
 
-// A leaf node reports its own name as the cluster name, but supports only one replica.
-func TestReplicasOnALeafNode(t *testing.T) {
-	for cluster, want := range map[string]int{"": 1, greeterName: 1, "east": clusterReplicas} {
+func TestReplicasFollowTheCluster(t *testing.T) {
+	for cluster, want := range map[string]int{"": 1, "east": clusterReplicas} {
 		nc, err := ConnectInProcess(greeter{"2.15.2", cluster}, "operator")
 		if err != nil {
 			t.Fatal(err)

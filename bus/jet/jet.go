@@ -180,13 +180,14 @@ type Log struct {
 	outages      Outages
 	underway     pendingHeads
 	usable       atomic.Bool               // checkUsable has succeeded and need not be repeated
+	clustered    atomic.Bool               // Tail has found the log on a cluster
 	unreplicated atomic.Bool               // the log is in a cluster but has only one replica
 	lastReceived atomic.Pointer[time.Time] // time of Tail's latest message from the server, or nil
 	// behind is non-nil while one of this party's heads is overdue in the common stream. It holds
 	// the time at which the wait for that head began.
 	behind atomic.Pointer[time.Time]
 
-	sawOldServer atomic.Bool // a server older than 2.14 was seen; see usesPolling
+	sawOldServer atomic.Bool // this handle or a sibling has seen a server older than 2.14; see usesPolling
 
 	origin   *Log        // original handle that this sibling derives from; nil if New created this handle
 	answered atomic.Bool // this log or a sibling has replied to a probe; see Answers
@@ -207,19 +208,18 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 	ctx, cancel := context.WithTimeout(ctx, cfg.RetryFor)
 	defer cancel()
 	var version string
-	var cluster bool
 	// Retry if the connection drops. The flush then returns ErrConnectionClosed, and the version is
 	// empty.
 	for try := 0; version == "" && try < 3; try++ {
 		if err := nc.FlushWithContext(ctx); err != nil && (nc.IsClosed() || !errors.Is(err, nats.ErrConnectionClosed)) {
 			return nil, fmt.Errorf("reach the NATS server: %w", translate(err))
 		}
-		cluster, version = InCluster(nc), nc.ConnectedServerVersion()
+		version = nc.ConnectedServerVersion()
 	}
 	if version == "" {
 		return nil, fmt.Errorf("reach the NATS server: %w", errDisconnected)
 	}
-	if old := versionProblem(version, cfg.APIPrefix == MemberAPIPrefix, cluster); old != nil && !old.Warning {
+	if old := connectedVersionProblem(nc, version, cfg.APIPrefix == MemberAPIPrefix); old != nil && !old.Warning {
 		return nil, old
 	}
 	js, err := jetstream.NewWithAPIPrefix(nc, cfg.APIPrefix)

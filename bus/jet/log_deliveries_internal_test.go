@@ -1,8 +1,10 @@
 package jet
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,8 +17,20 @@ import (
 	"riskprop/bus"
 )
 
-// ConnectBare connects to a new server without JetStream, so that tests can fake the JetStream API.
+// ConnectBare connects to a new server that announces JetStream but has none, so that tests can
+// fake the JetStream API.
 func ConnectBare(t *testing.T) *nats.Conn {
+	t.Helper()
+	return connectTo(t, announcer{startBare(t)})
+}
+
+// ConnectWithoutJetStream connects to a new server without JetStream.
+func ConnectWithoutJetStream(t *testing.T) *nats.Conn {
+	t.Helper()
+	return connectTo(t, startBare(t))
+}
+
+func startBare(t *testing.T) *server.Server {
 	t.Helper()
 	s, err := server.NewServer(&server.Options{DontListen: true, NoLog: true, NoSigs: true})
 	if err != nil {
@@ -24,6 +38,27 @@ func ConnectBare(t *testing.T) *nats.Conn {
 	}
 	s.Start()
 	t.Cleanup(s.Shutdown)
+	return s
+}
+
+// announcer is a server whose INFO messages announce JetStream.
+type announcer struct{ InProcess }
+
+func (a announcer) InProcessConn() (net.Conn, error) {
+	conn, err := a.InProcess.InProcessConn()
+	return announcingConn{conn}, err
+}
+
+type announcingConn struct{ net.Conn }
+
+func (c announcingConn) Read(p []byte) (int, error) {
+	const field = `"jetstream":true,`
+	n, err := c.Conn.Read(p[:len(p)-len(field)])
+	return copy(p, bytes.Replace(p[:n], []byte("INFO {"), []byte("INFO {"+field), 1)), err
+}
+
+func connectTo(t *testing.T, s InProcess) *nats.Conn {
+	t.Helper()
 	nc, err := nats.Connect("", nats.InProcessServer(s))
 	if err != nil {
 		t.Fatal(err)

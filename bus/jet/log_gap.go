@@ -54,9 +54,12 @@ func (r *reader) recordMiss(skipped bool) error {
 	if r.replicated {
 		remedy = "restart that server with an empty store, if the others are intact"
 	}
-	err := fmt.Errorf(
-		"%w: server %.64q skips message %d of stream %s: ask the operator to run riskprop log check and to %s",
-		ErrDamaged, cmp.Or(r.leader, r.log.nc.ConnectedServerName()), seq, r.log.cfg.Stream, remedy)
+	server := fmt.Sprintf("server %.64q", cmp.Or(r.leader, r.log.nc.ConnectedServerName()))
+	if r.leader == "" && MayForward(r.log.nc) {
+		server = "the log's server"
+	}
+	err := fmt.Errorf("%w: %s skips message %d of stream %s: ask the operator to run riskprop log check and to %s",
+		ErrDamaged, server, seq, r.log.cfg.Stream, remedy)
 	r.log.damage.Store(&damage{Outage{Err: err, Since: r.gap.since}, seq})
 	if time.Since(r.gap.since) >= r.log.cfg.RetryFor {
 		return err

@@ -1,7 +1,6 @@
 package jet
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +39,7 @@ type guardedOp struct {
 // newGuard returns a guard for nc. Unless nc is borrowed, it installs an error handler that passes
 // each error on to the previous handler.
 func newGuard(nc *nats.Conn, borrowed bool) *guard {
-	prefix := cmp.Or(nc.Opts.InboxPrefix, strings.TrimSuffix(nats.InboxPrefix, "."))
+	prefix := inboxPrefixOf(nc)
 	// Other code on a borrowed connection may subscribe under the same inbox prefix, so match only
 	// the inbox that nats.go uses for replies to requests.
 	if borrowed && !nc.Opts.UseOldRequestStyle {
@@ -76,7 +75,7 @@ func (g *guard) handleViolation(err error) {
 		return
 	}
 	g.last = err
-	report := err.Error()
+	report, _ := unmapDomain(err.Error())
 	// nats.go subscribes to its reply inbox once per connection, so a denial lasts until the next
 	// reconnect. Save the error for later operations.
 	if strings.Contains(report, g.inbox) {

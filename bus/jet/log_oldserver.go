@@ -1,6 +1,7 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,11 +25,35 @@ const leaderLease = 3 * time.Second
 // cannot reset its consumer. The result stays true once such a server has been seen, since polling
 // also works on the newer servers of a partly upgraded cluster.
 func (l *Log) usesPolling() bool {
-	version := l.nc.ConnectedServerVersion() // empty while reconnecting
-	if l.cfg.APIPrefix == DefaultAPIPrefix && version != "" && requireVersion(version, 14, 0, "") != nil {
-		l.sawOldServer.Store(true)
+	if version := l.nc.ConnectedServerVersion(); version != "" && !MayForward(l.nc) { // empty while reconnecting
+		l.recordVersion(version)
 	}
-	return l.sawOldServer.Load()
+	return cmp.Or(l.origin, l).sawOldServer.Load()
+}
+
+// recordVersion makes the handle and its siblings poll if version, that of a server that may store
+// the log, is older than 2.14. A member with its own account is not permitted to poll.
+func (l *Log) recordVersion(version string) {
+	if l.cfg.APIPrefix == DefaultAPIPrefix && requireVersion(version, 14, 0, "") != nil {
+		cmp.Or(l.origin, l).sawOldServer.Store(true)
+	}
+}
+
+// recordLeaderVersion calls recordVersion for the server that leads the party's consumer. Behind a
+// leaf node or in a partly upgraded cluster, that is not the connected server. Servers before 2.11
+// report no version, which recordVersion treats as old.
+func (l *Log) recordLeaderVersion(ctx context.Context) {
+	if l.cfg.APIPrefix != DefaultAPIPrefix {
+		return
+	}
+	// After an error, the next unanswered reset tries again.
+	_ = l.once(ctx, func(ctx context.Context) error {
+		consumer, err := l.js.PushConsumer(ctx, l.cfg.Stream, l.cfg.Party)
+		if err == nil {
+			l.recordVersion(consumer.CachedInfo().Config.Metadata["_nats.ver"])
+		}
+		return err
+	}, l.api("CONSUMER.INFO."+l.cfg.Stream+"."+l.cfg.Party))
 }
 
 // currentInfo returns the state of the common stream, as reported by a leader that has a quorum.
@@ -141,7 +166,7 @@ func (r *reader) findEnd(ctx context.Context) error {
 	r.created = info.Created
 	r.end = info.State.LastSeq
 	l.lastReceived.Store(new(time.Now()))
-	l.unreplicated.Store(InCluster(l.nc) && info.Config.Replicas == 1)
+	l.recordCluster(info.Cluster)
 	return nil
 }
 

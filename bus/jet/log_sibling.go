@@ -32,8 +32,9 @@ func (l *Log) Sibling(name string) *Log {
 //
 // A failed probe is ambiguous: a missing stream and a cluster that is still starting both yield "no
 // responders" or no reply. A party in the log's own account resolves this by looking up the common
-// stream. Other parties cannot, so in a cluster they keep probing for several seconds. Answers then
-// returns an error if neither this log nor a sibling has ever replied to a probe.
+// stream. Other parties cannot, so in a cluster or behind a leaf node they keep probing for several
+// seconds. Answers then returns an error if neither this log nor a sibling has ever replied to a
+// probe.
 //
 // In a shared account, an invitation may name a log that belongs to another consortium. Answers
 // reports false for such a log.
@@ -56,7 +57,7 @@ func (l *Log) answers(ctx context.Context, members []string) (bool, error) {
 	if l.cfg.Operator || l.inSharedAccount() {
 		return l.exists(ctx)
 	}
-	if !InCluster(l.nc) && l.nc.IsConnected() {
+	if l.onOnlyServer() {
 		return false, nil
 	}
 	origin, timeout := cmp.Or(l.origin, l), electionTime

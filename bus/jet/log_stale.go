@@ -34,21 +34,20 @@ func (a *absences) observe(subject string) bool {
 // that the server has a quorum. A server that is cut off from its cluster keeps serving direct gets
 // from its stale replica.
 func (l *Log) needsQuorum(subject string) bool {
-	hasConsumer := l.lastReceived.Load() != nil
-	return hasConsumer && InCluster(l.nc) && l.absences.observe(subject)
+	return l.clustered.Load() && l.absences.observe(subject)
 }
 
-// awaitQuorum waits, for up to Config.RetryFor, until the connected server is part of a quorum. It
-// may switch servers. To test for a quorum, it resets the party's consumer to its current position,
+// awaitQuorum waits, for up to Config.RetryFor, until the server that answers is part of a quorum.
+// It may switch servers. To test for a quorum, it resets the party's consumer to its current position,
 // which changes nothing but fails without a quorum. On servers older than 2.14 it calls currentInfo
 // instead.
 func (l *Log) awaitQuorum(ctx context.Context) error {
-	if l.usesPolling() {
-		_, err := l.currentInfo(ctx)
-		return err
-	}
-	return l.persist(ctx, func(ctx context.Context) error {
-		_, err := l.moveConsumer(ctx, 0)
+	return l.persist(ctx, func(ctx context.Context) (err error) {
+		if l.usesPolling() {
+			_, err = l.currentInfo(ctx)
+		} else {
+			_, err = l.moveConsumer(ctx, 0)
+		}
 		return err
 	})
 }

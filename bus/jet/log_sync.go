@@ -35,6 +35,8 @@ func (r *reader) sync(ctx context.Context) error {
 			return nil
 		case (!transient(err) && !errors.Is(err, errLost)) || errors.Is(err, bus.ErrClosed):
 			return err
+		case r.log.usesPolling(): // the attempt found an old server, which is no outage
+			continue
 		case !r.answered && time.Since(r.begun) >= r.log.cfg.RetryFor:
 			return fmt.Errorf("gave up after %v: %w", r.log.cfg.RetryFor, err)
 		}
@@ -57,13 +59,14 @@ func (r *reader) reset(ctx context.Context) error {
 		if gone := l.checkNotTornDown(ctx); gone != nil {
 			return gone
 		}
-		return fmt.Errorf("the log %s does not respond (%w): %s", l.cfg.Stream, err, createAdvice)
+		return fmt.Errorf("the log %s does not respond (%w): %s", l.cfg.Stream, err, l.silenceAdvice())
 	}
 	if err != nil {
 		return err
 	}
 	l.outages.Over()
-	l.unreplicated.Store(info.Cluster != nil && info.Cluster.Name != "" && len(info.Cluster.Replicas) == 0)
+	l.lastReceived.Store(new(time.Now()))
+	l.recordCluster(info.Cluster)
 	r.end = info.Delivered.Stream + info.NumPending
 	if info.Cluster != nil {
 		r.leader, r.replicated = info.Cluster.Leader, len(info.Cluster.Replicas) > 0
@@ -89,6 +92,14 @@ func (r *reader) reset(ctx context.Context) error {
 	r.connection = connection
 	r.lastProgress = time.Now()
 	return nil
+}
+
+// recordCluster records where the log is stored, given the cluster info of its common stream or of
+// a consumer. The info may be nil.
+func (l *Log) recordCluster(info *jetstream.ClusterInfo) {
+	clustered := info != nil && isCluster(info.Name, info.Leader)
+	l.clustered.Store(clustered)
+	l.unreplicated.Store(clustered && len(info.Replicas) == 0)
 }
 
 // subscribe moves the consumer to the end of the log, subscribes to its deliveries, and moves it
@@ -122,6 +133,9 @@ func (l *Log) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.Con
 			info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, seq)
 			return err
 		}, l.api("CONSUMER.RESET."+l.cfg.Stream+"."+l.cfg.Party))
+		if errors.Is(err, context.DeadlineExceeded) { // an old server ignores the request
+			l.recordLeaderVersion(ctx)
+		}
 		if !errors.Is(err, jetstream.ErrConsumerInvalidReset) || attempt == attempts {
 			return info, err
 		}

@@ -156,7 +156,7 @@ func translate(err error) error {
 	case errors.Is(err, nats.ErrMaxPayload):
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
 	case noResponders(err):
-		return errNoResponse("the log", err)
+		return errNoResponse("the log", err, createAdvice)
 	case isOutOfStorage(api):
 		return fmt.Errorf("%s of all open logs: %s%s, or delete old logs (riskprop forget): %w",
 			disksTooSmall, enlargeDisks, smallerQuota, err)
@@ -188,8 +188,8 @@ func noResponders(err error) bool {
 
 // errNoResponse adds advice to a "no responders" error. The message refers to the log by the string
 // what, such as "the log" or "the log NAME".
-func errNoResponse(what string, err error) error {
-	return fmt.Errorf("the server is up, but %s does not respond (%w): %s", what, err, createAdvice)
+func errNoResponse(what string, err error, advice string) error {
+	return fmt.Errorf("the server is up, but %s does not respond (%w): %s", what, err, advice)
 }
 
 // errHAAssets explains that a replicated stream or consumer was rejected because of max_ha_assets.

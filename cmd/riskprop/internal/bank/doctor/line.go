@@ -42,8 +42,12 @@ func (c *checker) checkServer(server string, connection *jet.Conn) bool {
 		c.report("server", "", p)
 	}
 	if len(problems) == 0 {
-		c.ok("server", "%s runs nats-server %s, with a max_payload of %s",
-			server, human.Printable(connection.ConnectedServerVersion()), human.Size(connection.MaxPayload()))
+		var unchecked string
+		if jet.MayForward(connection) {
+			unchecked = "; if it is a leaf node, those of its hub are not checked"
+		}
+		c.ok("server", "%s runs nats-server %s, with a max_payload of %s%s", server,
+			human.Printable(connection.ConnectedServerVersion()), human.Size(connection.MaxPayload()), unchecked)
 	}
 	return c.Failed == failed
 }

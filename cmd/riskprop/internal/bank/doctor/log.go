@@ -24,6 +24,7 @@ type logCheck struct {
 	*checker
 	log    bus.Log
 	rights func(context.Context) (rights, error)
+	leaf   bool        // the connected server may be a leaf node; see [jet.MayForward]
 	slot   schema.Slot // address of the test record on the log
 	data   []byte      // the test record, a signed note; nil for the auditor, who signs nothing
 
@@ -79,6 +80,7 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 			"%v", err)
 		return
 	}
+	l.leaf = jet.MayForward(connection)
 	l.members = slices.DeleteFunc(l.members, func(name string) bool { return !slices.Contains(chosen.Members, name) })
 	failed := c.Failed
 	l.checkAll(ctx)
@@ -149,8 +151,11 @@ func (l *logCheck) checkAll(ctx context.Context) {
 // checkAnswers reports whether every member's streams respond, by requesting a nonexistent record
 // from each.
 func (l *logCheck) checkAnswers(ctx context.Context) bool {
-	const remedy = "check the log name in the configuration, " +
+	remedy := "check the log name in the configuration, " +
 		"and ask the operator whether the servers are running and the log exists (riskprop log create)"
+	if l.leaf {
+		remedy += "; behind a leaf node, check its link to the hub (docs/nats.md#leaf-nodes)"
+	}
 	for _, name := range l.members {
 		head := client.NoteSlot(l.slot.Session, name)
 		part := head
@@ -265,11 +270,15 @@ func (l *logCheck) checkRights(ctx context.Context) {
 	}
 	others := l.others()
 	inbox := schema.Slot{Session: l.slot.Session, Proto: schema.Keygen, To: others[0], From: others[1]}
+	writes := rights.MayWrite(client.NoteSlot(l.slot.Session, others[0]).Subject())
+	reads := rights.MayRead(inbox.Subject())
 	switch {
-	case rights.MayWrite(client.NoteSlot(l.slot.Session, others[0]).Subject()):
+	case l.leaf && (writes || reads):
+		l.unknown("rights", "cannot check the permissions of %s: a leaf node does not report its hub's", l.id.Name)
+	case writes:
 		l.fail("rights", reconfigure+": until then one member can block another",
 			"the server lets %s write under the name of %s", l.id.Name, others[0])
-	case rights.MayRead(inbox.Subject()):
+	case reads:
 		l.fail("rights", reconfigure+": messages are sealed, but until then others can see their sizes and times",
 			"the server lets %s read what %s sends to %s", l.id.Name, others[1], others[0])
 	default:

@@ -112,7 +112,7 @@ func (s *commandState) check(ctx context.Context, x *inspector) error {
 	}
 	s.Show("  verifying the replicas …")
 	scope, unverified := coverage(s.UI, jet.Verify(ctx, s.connection, s.log, names...),
-		jet.InCluster(s.connection))
+		jet.InCluster(s.connection) || jet.MayForward(s.connection))
 	if errors.Is(unverified, ErrDamaged) {
 		return unverified
 	}

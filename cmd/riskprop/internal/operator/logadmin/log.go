@@ -276,7 +276,8 @@ func (s *commandState) prepare(ctx context.Context, repair bool) error {
 	}
 	// On a standalone server, even a working stream may have damaged metadata, which Prepare
 	// rewrites.
-	if action != "Found" || (repair && !jet.InCluster(s.connection)) {
+	mayBeStandalone := !jet.InCluster(s.connection) || jet.MayForward(s.connection)
+	if action != "Found" || (repair && mayBeStandalone) {
 		log.NewQuota = quotaOf(log, states)
 		if err := jet.Prepare(ctx, s.connection, log); err != nil {
 			return s.addStorageLimits(ctx, err)
