@@ -52,6 +52,7 @@ type Credentials struct {
 	// restart.
 	JWT    func() (string, error) // returns the user JWT for servers in operator mode; may be nil
 	Secret func() (string, error) // returns a password or token to use instead of the key; may be nil
+	Token  func() (string, error) // returns a token that accompanies the key, JWT or password; may be nil
 	CA     func() ([]byte, error) // returns root certificates in PEM; if nil, the system roots are used
 
 	// Certificate returns the client certificate when a server requests one. If the function is nil

@@ -15,29 +15,32 @@ const chooseAccounts = "to use one account for all parties, set shared_account: 
 
 // connect connects to one server with the party's login.
 func (c Credentials) connect(server string, options []nats.Option) (*nats.Conn, error) {
-	nc, err := nats.Connect(server, append(slices.Clip(options), c.login())...)
+	nc, err := nats.Connect(server, append(slices.Clip(options), c.login()...)...)
 	if c.SharedAccount && c.Source == "" && isLoginRefused(err) {
 		return nats.Connect(server, options...)
 	}
 	return nc, err
 }
 
-// login returns the option that authenticates the party. The client library's password and token
+// login returns the options that authenticate the party. The client library's password and token
 // callbacks cannot return an error, so an unreadable secret shows up as a rejected login.
-func (c Credentials) login() nats.Option {
-	secret := func() string {
-		text, _ := c.Secret()
+func (c Credentials) login() (options []nats.Option) {
+	read := func(secret func() (string, error)) string {
+		text, _ := secret()
 		return text
+	}
+	if c.Token != nil {
+		options = append(options, nats.TokenHandler(func() string { return read(c.Token) }))
 	}
 	switch {
 	case c.JWT != nil:
-		return nats.UserJWT(c.JWT, c.Sign)
+		return append(options, nats.UserJWT(c.JWT, c.Sign))
 	case c.Secret == nil:
-		return nats.Nkey(c.NKey, c.Sign)
+		return append(options, nats.Nkey(c.NKey, c.Sign))
 	case c.User == "":
-		return nats.TokenHandler(secret)
+		return append(options, nats.TokenHandler(func() string { return read(c.Secret) }))
 	}
-	return nats.UserInfoHandler(func() (string, string) { return c.User, secret() })
+	return append(options, nats.UserInfoHandler(func() (string, string) { return c.User, read(c.Secret) }))
 }
 
 // isLoginRefused reports whether err means that the server rejected the login or does not support
@@ -51,7 +54,7 @@ func isLoginRefused(err error) bool {
 // no reason.
 func (c Credentials) explainRefusal(scheme string, err error) error {
 	switch {
-	case c.JWT != nil:
+	case c.JWT != nil && c.Token == nil:
 		return explainJWTRefusal(c.JWT, err)
 	case c.Source != "":
 		return problem("not admitted: the server refuses the login from "+c.Source,

@@ -112,7 +112,7 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 	}
 	c := jet.Credentials{
 		Name: id.Name, NKey: cmp.Or(login.NKey, nkey), Sign: sign,
-		JWT: login.JWT, User: login.User, Secret: login.Secret, Source: login.Source,
+		JWT: login.JWT, User: login.User, Secret: login.Secret, Token: login.Token, Source: login.Source,
 		SharedAccount: p.SharedAccount, AllowNonTLS: p.AllowNonTLS, Proxy: Proxy(p),
 		Certificate: p.ClientCertificate, InboxPrefix: p.InboxPrefix,
 		Discover: p.SharedAccount && p.Invitation == nil && jet.IsTrialName(p.Log),

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/synadia-io/orbit.go/natscontext"
@@ -104,11 +105,19 @@ func parseContext(path string, data []byte) (natsSettings, error) {
 
 // addContext adds the settings of a nats context to s. The settings already in s come from
 // environment variables and take precedence. If they include a login, the context's credentials are
-// ignored, except that its password can be combined with NATS_USER.
+// ignored, except for those that complete it: a password for NATS_USER, and for NATS_TOKEN the JWT
+// that a server in operator mode requires before it calls an auth service.
 func (s natsSettings) addContext(context natsSettings) {
-	hasLogin := s.loginKind() != nil
+	kind := s.loginKind()
+	var completing []string
+	switch {
+	case s.has("user"):
+		completing = []string{"password"}
+	case slices.Equal(kind, []string{"token"}):
+		completing = []string{"creds", "user_jwt", "user_seed"}
+	}
 	for key, setting := range context {
-		replaced := hasLogin && isLoginKey(key) && (key != "password" || !s.has("user"))
+		replaced := kind != nil && isLoginKey(key) && !slices.Contains(completing, key)
 		if !s.has(key) && !replaced {
 			s[key] = setting
 		}

@@ -15,9 +15,10 @@ import (
 	"riskprop/party/human"
 )
 
-// loginKinds lists the settings of each kind of login, in the nats CLI's order of precedence.
+// loginKinds lists the settings of each kind of login, in the nats CLI's order of precedence. A
+// user without a password is a token.
 var loginKinds = [][]string{
-	{"user", "password"}, {"creds"}, {"nkey"}, {"user"}, {"token"}, {"user_jwt", "user_seed"}, {"user_jwt"},
+	{"user", "password"}, {"creds"}, {"nkey"}, {"user"}, {"user_jwt", "user_seed"}, {"user_jwt"}, {"token"},
 }
 
 func isLoginKey(key string) bool { return slices.Contains(slices.Concat(loginKinds...), key) }
@@ -83,6 +84,12 @@ func (s natsSettings) loginKind() []string {
 	return nil
 }
 
+// addsToken reports whether s has a token that accompanies another login.
+func (s natsSettings) addsToken() bool {
+	kind := s.loginKind()
+	return s.has("token") && !slices.Equal(kind, []string{"token"}) && !slices.Equal(kind, []string{"user"})
+}
+
 // environmentLogin returns the login that the nats CLI would use.
 func (p *Party) environmentLogin() (ServerLogin, error) {
 	s, _ := p.natsSettings() // IgnoredSettings reports this error as a warning
@@ -99,7 +106,11 @@ func (p *Party) environmentLogin() (ServerLogin, error) {
 		if s[kind[0]].inContext {
 			login.Source = "NATS_CONTEXT"
 		}
-		return login, err
+		if err != nil || !s.addsToken() {
+			return login, err
+		}
+		token, err := s.login("token")
+		return login.withToken(token), err
 	case s.has("password"):
 		return ServerLogin{}, fmt.Errorf("%s is set without NATS_USER: set both, or NATS_TOKEN for a token",
 			s["password"].source)
@@ -212,7 +223,7 @@ func (p *Party) whyIgnored(s natsSettings, key string) string {
 		overridden = true
 	case !p.SharedAccount:
 		return "a login from the environment applies only in a shared account"
-	case p.urlUser(s) != nil, !slices.Contains(s.loginKind(), key):
+	case p.urlUser(s) != nil, !slices.Contains(s.loginKind(), key) && !(key == "token" && s.addsToken()):
 		return "this login is incomplete, or another one in the environment takes precedence"
 	}
 	if overridden {

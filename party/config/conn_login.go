@@ -20,6 +20,7 @@ type ServerLogin struct {
 
 	User   string
 	Secret func() (string, error) // returns the password, or a token if User is empty
+	Token  func() (string, error) // returns a token that accompanies another login; may be nil
 
 	NKey string                       // public nkey; if empty, the party's own nkey is used
 	JWT  func() (string, error)       // returns the user JWT; see [Party.Login]
@@ -32,7 +33,7 @@ func (m *yamlMap) login(p *Party) {
 	p.User, p.PasswordFile = m.textOr("user", ""), m.pathOr("password_file")
 	p.TokenFile, p.NKeyFile = m.pathOr("token_file"), m.pathOr("nkey_file")
 	p.CertFile, p.KeyFile = m.pathOr("cert_file"), m.pathOr("key_file")
-	given := slices.DeleteFunc([]string{"jwt", "creds", "user", "token_file", "nkey_file"},
+	given := slices.DeleteFunc([]string{"jwt", "creds", "user", "nkey_file"},
 		func(key string) bool { return !m.has(key) })
 	switch {
 	case len(given) > 1:
@@ -59,14 +60,27 @@ func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	case p.User != "":
 		login, err = secretLogin("password_file", p.PasswordFile)
 		login.User = p.User
-	case p.TokenFile != "":
-		return secretLogin("token_file", p.TokenFile)
 	case p.NKeyFile != "":
-		return nkeyLogin("nkey_file", p.NKeyFile)
-	case p.SharedAccount:
+		login, err = nkeyLogin("nkey_file", p.NKeyFile)
+	case p.TokenFile == "" && p.SharedAccount:
 		return p.environmentLogin()
 	}
-	return login, err
+	if err != nil || p.TokenFile == "" {
+		return login, err
+	}
+	token, err := secretLogin("token_file", p.TokenFile)
+	return login.withToken(token), err
+}
+
+// withToken returns l accompanied by token, a login that has only a token. An auth callout service
+// may need both. If l is empty, withToken returns token.
+func (l ServerLogin) withToken(token ServerLogin) ServerLogin {
+	if l.Source == "" {
+		return token
+	}
+	l.Source += " and " + token.Source
+	l.Token = token.Secret
+	return l
 }
 
 // ParseServerURLs parses a comma-separated list of NATS URLs, which may include credentials. The

@@ -17,7 +17,8 @@ func TestServerSettings(t *testing.T) {
 		"servers: [nats://10.0.0.1:4222]\nallow_non_tls: yes":   "allow_non_tls",
 		local + "user: team":                     "add password_file",
 		local + "password_file: p":               "add user",
-		local + "token_file: t\nnkey_file: k":    "remove one",
+		local + "creds: c\nnkey_file: k":         "remove one",
+		local + "token_file: t\nnkey_file: k":    "",
 		local + "creds: c\nuser: u\npassword: p": "password",
 	} {
 		_, err := ParseParty("p.yaml", []byte(head+settings))
