@@ -156,7 +156,7 @@ func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 		w := newMonthWork(&current, cacheFailed)
 		state, err := w.run(ctx)
 		if !errors.Is(err, errReloaded) {
-			err = withCause(ctx, err)
+			err = current.asPaused(ctx, err)
 			return w.outcome(state, err), err
 		}
 		m.Hooks.Notify(Info, "The configuration or the invitation has changed; continuing %s with the new settings.",

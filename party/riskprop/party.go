@@ -3,6 +3,7 @@ package riskprop
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -78,13 +79,24 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	r, err := p.open(ctx)
 	if err != nil {
-		return nil, err
+		return nil, p.asPaused(ctx, err)
 	}
 	defer r.Wipe()
 	begun := time.Now()
-	err = withCause(ctx, r.connectAndRun(ctx))
+	err = p.asPaused(ctx, r.connectAndRun(ctx))
 	r.outcome.conclude(r.Hooks, begun, err)
 	return &r.outcome, err
+}
+
+// asPaused returns a [Paused] error if err is due to the end of ctx. Otherwise, or if the session
+// has ended too, it returns err as [withCause] does.
+func (p *Party) asPaused(ctx context.Context, err error) error {
+	err = withCause(ctx, err)
+	interrupted := ctx.Err() != nil && errors.Is(err, context.Cause(ctx))
+	if !interrupted || errors.As(err, new(*Paused)) || party.VerdictOf(err).Ended() {
+		return err
+	}
+	return &Paused{p.Config.Name, p.Session.ID, err}
 }
 
 // open loads the member's identity and creates a run for p.Session.
@@ -138,8 +150,8 @@ type Departure struct {
 	Reason  string `json:"reason"`
 }
 
-// Paused is the error returned when a party is interrupted during a session or while waiting for
-// one.
+// Paused is the error returned when the context of [Party.Run] or [Month.Run] ends, at any stage.
+// Another Run resumes.
 type Paused struct {
 	Name, Where string
 	Cause       error
