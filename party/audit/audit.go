@@ -44,6 +44,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/archive"
@@ -51,6 +52,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/ledger"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -71,6 +73,13 @@ type Options struct {
 	Consortium string   // consortium file with the trusted public keys; defaults to the one in Config
 	IgnoreLag  []string // members whose missing latest heads cause a warning rather than an error
 
+	// Party, if set, is used instead of the file Config. It is not modified.
+	Party *config.Party
+
+	// Conn, if set, replaces the configuration's servers, login, TLS settings and inbox prefix. The
+	// audit leaves it open, and changes none of its handlers or options.
+	Conn *nats.Conn
+
 	// Agreed optionally gives a session's expected parameters, which must match the ones that the
 	// members signed. If Month is also set, only this session and its retries are considered.
 	Agreed *config.Session
@@ -79,6 +88,11 @@ type Options struct {
 	Grant  string // file with a member's session keys, used instead of As; see Hooks.Passphrase
 	Data   string // data folder of the replayed member; defaults to the one in Config
 	Scores string // scores file to compare with the replayed member's scores
+
+	// Records, if set, is used instead of a data folder. It accepts any riskprop.Data.
+	Records interface {
+		Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
+	}
 
 	// Identity is the path of the identity file that the member used in the session. It defaults to
 	// the one in Config.
@@ -117,7 +131,7 @@ type Trace struct {
 func (o Options) Validate() error {
 	replaysMember := o.As != "" || o.Grant != ""
 	switch {
-	case len(o.Files) == 0 && o.Config == "":
+	case len(o.Files) == 0 && !o.hasConfig():
 		return errors.New("nothing to audit: pass a file from riskprop audit export, or --config to read the log")
 	case len(o.Files) == 0 && o.Session == "" && o.Month == "":
 		return errors.New("--month or --session is required: riskprop audit sessions lists the sessions")
@@ -127,16 +141,40 @@ func (o Options) Validate() error {
 		return errors.New("--follow reads the log, and cannot be used with an evidence file")
 	case o.As != "" && o.Grant != "":
 		return errors.New("--as and --grant cannot be used together")
-	case o.As != "" && o.Config == "":
+	case o.As != "" && !o.hasConfig():
 		return errors.New("--as needs --config with the member's configuration")
 	case o.Identity != "" && o.As == "":
 		return errors.New("--identity needs --as")
-	case o.Grant != "" && o.Data == "":
+	case o.Records != nil && (!replaysMember || o.Data != ""):
+		return errors.New("the option Records needs As or Grant, and cannot be used with Data")
+	case o.Grant != "" && o.Data == "" && o.Records == nil:
 		return errors.New("--grant needs --data with the member's data folder")
 	case !replaysMember && (o.Data != "" || o.Scores != ""):
 		return errors.New("--data and --scores need --as or --grant: a bank's files can only be checked with its keys")
 	}
 	return nil
+}
+
+func (o Options) hasConfig() bool { return o.Config != "" || o.Party != nil }
+
+// loadConfig returns the configuration that o specifies, which the caller may modify.
+func (o Options) loadConfig() (p *config.Party, err error) {
+	switch {
+	case o.Party == nil:
+		p, err = config.Load(o.Config, config.ParseParty)
+	case o.Config != "":
+		err = errors.New("the options Config and Party cannot be used together")
+	case o.Party.Name == "" || o.Party.Identity == "" || o.Party.Consortium == "":
+		err = errors.New("the option Party is incomplete: set Name, Identity and Consortium")
+	case len(o.Files) == 0 && o.Conn == nil && len(o.Party.Servers) == 0:
+		err = errors.New("no servers: set Conn or Party.Servers")
+	default:
+		p = o.Party.OnLog(cmp.Or(o.Party.Log, config.DefaultLog))
+	}
+	if err == nil && o.Conn != nil {
+		p.Servers = nil // suppress warnings about the caller's NATS environment variables
+	}
+	return p, err
 }
 
 // Verify audits the sessions selected by o. The error wraps [ErrRefuted] if verification fails, and

@@ -43,7 +43,8 @@ func (l *Listing) add(s *Session, from *source) {
 
 // forLog returns a copy of o with only the callbacks and the options needed to read the log.
 func (o Options) forLog() Options {
-	return Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace}
+	return Options{Config: o.Config, Party: o.Party, Conn: o.Conn, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag,
+		Hooks: o.Hooks, Trace: o.Trace}
 }
 
 // List replays and lists the sessions on the log named in o.Config. The list omits sessions that
@@ -78,7 +79,7 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 
 // openForList loads the trusted consortium file and, if a.Config is set, connects to the log.
 func (a *audit) openForList(ctx context.Context) (*config.Consortium, error) {
-	if a.Config == "" && len(a.Evidence) > 0 {
+	if !a.hasConfig() && len(a.Evidence) > 0 {
 		return config.Load(a.Consortium, config.ParseConsortium)
 	}
 	if err := a.open(ctx); err != nil {

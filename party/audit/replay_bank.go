@@ -21,17 +21,23 @@ import (
 // bank replays one member's side of sessions, with its identity or with a grant for one session,
 // and compares the result with the member's data and scores.
 type bank struct {
-	name   string
-	member *party.Identity // the member's identity; nil when replaying with a grant
-	client *client.Client  // client that uses the member's identity
-	grant  *config.Grant   // the member's keys for one session; nil when replaying with an identity
-	config *config.Party   // locates each session's data; nil if folder was given explicitly
-	folder string          // directory containing the member's data
-	absent []string        // members absent from the replayed session
+	name    string
+	member  *party.Identity // the member's identity; nil when replaying with a grant
+	client  *client.Client  // client that uses the member's identity
+	grant   *config.Grant   // the member's keys for one session; nil when replaying with an identity
+	config  *config.Party   // locates each session's data; nil if folder or records were given
+	folder  string          // directory containing the member's data
+	records ledgerReader    // the member's data, if they are not in a folder
+	absent  []string        // members absent from the replayed session
 
 	scoresFile string    // file to compare with the replayed scores; may be empty
 	public     *replayer // provides the public keys
 	hooks      client.Hooks
+}
+
+// ledgerReader reads a bank's data; see Options.Records.
+type ledgerReader interface {
+	Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
 }
 
 // covers reports whether the member's side of a session can be replayed.
@@ -292,7 +298,7 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 				s.ID, b.config.Data)
 		}
 	}
-	input, err := config.ReadBank(b.folder)
+	input, err := b.input()
 	if err != nil {
 		return nil, err
 	}
@@ -302,4 +308,15 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 		return nil, fmt.Errorf("these data are invalid, so the session cannot have used them: %w", err)
 	}
 	return l, nil
+}
+
+// input returns the member's data.
+func (b *bank) input() (ledgerReader, error) {
+	switch {
+	case b.records != nil:
+		return b.records, nil
+	case b.folder == "":
+		return nil, fmt.Errorf("the configuration of %s names no data: pass --data (in Go, Data or Records)", b.name)
+	}
+	return config.ReadBank(b.folder)
 }

@@ -19,7 +19,7 @@ import (
 // propagations from protocol 6 on do, the grant also reveals the member's key share. Its holder
 // then counts as a colluding member, so an unfinished session must not be resumed.
 func Grant(ctx context.Context, o Options) (config.Grant, error) {
-	p, err := config.Load(o.Config, config.ParseParty)
+	p, err := o.loadConfig()
 	if err != nil {
 		return config.Grant{}, err
 	}

@@ -162,7 +162,7 @@ func (a *audit) identifyFiles(r *Report) ([]File, error) {
 		paths = append(paths, filepath.Join(a.bank.folder, config.AccountsFile),
 			filepath.Join(a.bank.folder, config.TransactionsFile))
 	}
-	if s != nil && s.Bank.margin {
+	if s != nil && s.Bank.Data != "" && s.Bank.margin {
 		paths = append(paths, filepath.Join(a.bank.folder, config.MarginFile))
 	}
 	if a.Scores != "" {

@@ -20,11 +20,11 @@ func (a *audit) open(ctx context.Context) error {
 	var p *config.Party
 	var known *config.Consortium
 	var err error
-	if a.Config == "" && len(a.Files) == 0 {
+	if !a.hasConfig() && len(a.Files) == 0 {
 		return errors.New("the configuration of a member or of the auditor is required")
 	}
-	if a.Config != "" {
-		if p, err = config.Load(a.Config, config.ParseParty); err != nil {
+	if a.hasConfig() {
+		if p, err = a.loadConfig(); err != nil {
 			return err
 		}
 		if a.Consortium == "" {
@@ -133,13 +133,14 @@ func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(),
 		return nil, nil, fmt.Errorf("%s is the operator, which does not audit sessions: "+
 			"use the configuration of a member or of the auditor", p.Name)
 	}
-	return client.Dial(ctx, p, a.client.Identity, a.Hooks.Logger)
+	return a.client.Connect(ctx, jet.Config{Auditor: true})
 }
 
 // login loads p's identity into a client, whose secrets are wiped when the audit closes.
 func (a *audit) login(ctx context.Context, p *config.Party) (*client.Client, error) {
 	c, err := client.Open(ctx, p, a.Hooks)
 	if err == nil {
+		c.Conn = a.Conn
 		a.closers = append(a.closers, c.Wipe)
 	}
 	return c, err
@@ -164,11 +165,11 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 		return fmt.Errorf("%s is the identity of %s, not of %s", replayed.Identity, c.Identity.Name, p.Name)
 	}
 	if p.Name != a.As {
-		return fmt.Errorf("--as is %s, but %s is the configuration of %s", a.As, a.Config, p.Name)
+		return fmt.Errorf("--as is %s, but %s is the configuration of %s", a.As, cmp.Or(a.Config, "Party"), p.Name)
 	}
-	a.bank = &bank{name: a.As, member: identity, client: c, folder: a.Data,
+	a.bank = &bank{name: a.As, member: identity, client: c, folder: a.Data, records: a.Records,
 		scoresFile: a.Scores, public: a.replayer, hooks: a.Hooks}
-	if a.Data == "" {
+	if a.Data == "" && a.Records == nil {
 		a.bank.config = p
 	}
 	return cmp.Or(a.bank.checkKept(a.wantedMonth(p)), a.sources.checkReader(a.As))
@@ -190,7 +191,7 @@ func (a *audit) loadGrant(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		a.bank = &bank{name: grant.Name, grant: &grant, folder: a.Data,
+		a.bank = &bank{name: grant.Name, grant: &grant, folder: a.Data, records: a.Records,
 			scoresFile: a.Scores, public: a.replayer, hooks: a.Hooks}
 	}
 	if a.bank == nil {

@@ -27,7 +27,7 @@
 //
 // # Errors
 //
-// If ctx is cancelled, the error wraps its cause; a party in the middle of a session returns
+// If ctx is cancelled, the error wraps its cause; a [Party] or a [Month] returns it in a
 // [*Paused]. [Outcome].Verdict distinguishes a session that ended without a result from a local
 // failure, after which Run can be called again. Session errors, such as *party.Aborted, are defined
 // in package party. See docs/library.md.
@@ -66,7 +66,8 @@ type Parameters = config.Parameters
 type AuditOptions = audit.Options
 
 // Audit replays and verifies sessions from evidence files or the log. If verification fails, the
-// error wraps [ErrRefuted] and the report explains why. A damaged file yields no report.
+// error wraps [ErrRefuted] and the report explains why. A damaged file yields no report. A session
+// that ended without a result also passes, if its records justify that: check its State.
 func Audit(ctx context.Context, o AuditOptions) (*audit.Report, error) {
 	report, err := audit.Verify(ctx, o)
 	return report, withCause(ctx, err)
