@@ -1,7 +1,7 @@
 // Example propagates risk scores between three banks, called players, using riskprop as a library.
 // Each player prints the scores of its own accounts. Start reading at player.go.
 //
-// To run all players on an embedded server:
+// To run all players on an embedded server, and verify their log:
 //
 //	go run ./cmd/example -p all
 //
@@ -25,6 +25,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/nats-io/nats.go"
@@ -53,6 +54,7 @@ func main() {
 	flag.StringVar(&o.session, "session", "run-1", "`id` of the session; each new run needs a new one")
 	flag.BoolVar(&o.verbose, "v", false, "show the progress")
 	flag.Parse()
+	o.player = strings.ToLower(o.player) // TNO's example is started with -p Alice
 	if flag.NArg() > 0 || o.setup == (o.player != "") {
 		log.Print("give either -p PLAYER or -setup")
 		flag.Usage()
@@ -96,7 +98,7 @@ func runOnServer(ctx context.Context, out io.Writer, o options) error {
 	// releases, and share a run with them. Your own program should use version 4.
 	o.parameters = parameters
 	o.parameters.Version = 3
-	log.Printf("%s joins %s, which begins when all players have started.", o.player, o.session)
+	log.Printf("%s joins %s. A new session begins when all players have started.", o.player, o.session)
 	result, err := play(ctx, nc, o.player, o)
 	if err != nil {
 		return err
@@ -105,7 +107,8 @@ func runOnServer(ctx context.Context, out io.Writer, o options) error {
 	return nil
 }
 
-// runEmbedded runs the setup and all players on an embedded server, in a temporary folder.
+// runEmbedded runs the setup and all players on an embedded server, in a temporary folder. It
+// then verifies their log.
 func runEmbedded(ctx context.Context, out io.Writer, o options) (err error) {
 	if o.server != "" || o.dir != "" {
 		return errors.New("-p all has its own server and folder: omit -server and -dir")
@@ -135,10 +138,10 @@ func runEmbedded(ctx context.Context, out io.Writer, o options) (err error) {
 
 	o.parameters = parameters
 	results := make([]*analysis.Result, len(players))
-	group, ctx := errgroup.WithContext(ctx)
+	group, playing := errgroup.WithContext(ctx)
 	for i, name := range players {
 		group.Go(func() (err error) {
-			results[i], err = play(ctx, nc, name, o)
+			results[i], err = play(playing, nc, name, o)
 			return err
 		})
 	}
@@ -148,7 +151,7 @@ func runEmbedded(ctx context.Context, out io.Writer, o options) (err error) {
 	for i, name := range players {
 		printScores(out, name, results[i])
 	}
-	return nil
+	return verify(ctx, nc, players[0], o)
 }
 
 func printScores(out io.Writer, player string, result *analysis.Result) {

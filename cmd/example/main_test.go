@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"io"
 	"io/fs"
+	"log"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -47,11 +48,23 @@ func plaintext(t *testing.T, names ...string) string {
 	return out.String()
 }
 
+// captureLog collects the standard logger's output until the test ends.
+func captureLog(t *testing.T) *strings.Builder {
+	var logged strings.Builder
+	log.SetOutput(&logged)
+	t.Cleanup(func() { log.SetOutput(os.Stderr) })
+	return &logged
+}
+
 func TestAllPlayers(t *testing.T) {
 	var out strings.Builder
+	logged := captureLog(t)
 	check(t, runEmbedded(t.Context(), &out, options{session: "run"}))
 	if want := plaintext(t, players...); out.String() != want {
 		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+	if !strings.HasSuffix(logged.String(), "State: ended.\n") {
+		t.Errorf("the run was not verified:\n%s", logged)
 	}
 }
 
@@ -68,7 +81,8 @@ func TestSeparatePlayers(t *testing.T) {
 	if err := runOnServer(t.Context(), io.Discard, as("alice")); !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("before the setup: %v", err)
 	}
-	for range 2 { // both the setup and the run must be repeatable
+	for repeats := range 2 { // both the setup and the run must be repeatable
+		logged := captureLog(t)
 		check(t, runOnServer(t.Context(), io.Discard, as("")))
 		outputs := make([]strings.Builder, len(players))
 		group, ctx := errgroup.WithContext(t.Context())
@@ -76,6 +90,9 @@ func TestSeparatePlayers(t *testing.T) {
 			group.Go(func() error { return runOnServer(ctx, &outputs[i], as(name)) })
 		}
 		check(t, group.Wait())
+		if got := strings.Count(logged.String(), "stored result"); got != repeats*len(players) {
+			t.Errorf("after %d runs, %d players report a stored result", repeats, got)
+		}
 		for i, name := range players {
 			if want := plaintext(t, name); outputs[i].String() != want {
 				t.Errorf("got\n%swant\n%s", &outputs[i], want)
@@ -92,7 +109,9 @@ func read(t *testing.T, path string) string {
 
 func TestManualShowsThePlayerAndItsOutput(t *testing.T) {
 	_, player, _ := strings.Cut(read(t, "player.go"), "\n)\n\n")
-	for _, block := range []string{"```go\n" + player + "```", "```text\n" + plaintext(t, players...) + "```"} {
+	_, verify, _ := strings.Cut(read(t, "verify.go"), "\n)\n\n")
+	for _, block := range []string{"```go\n" + player + "```", "```go\n" + verify + "```",
+		"```text\n" + plaintext(t, players...) + "```"} {
 		if !strings.Contains(read(t, "../../docs/library.md"), block) {
 			t.Errorf("docs/library.md is missing\n%s", block)
 		}
@@ -102,7 +121,7 @@ func TestManualShowsThePlayerAndItsOutput(t *testing.T) {
 // TestOnlySupportedAPI checks that the example uses only identifiers that the package comments list
 // as supported for programs.
 func TestOnlySupportedAPI(t *testing.T) {
-	source := read(t, "main.go") + read(t, "player.go") + read(t, "setup.go")
+	source := read(t, "main.go") + read(t, "player.go") + read(t, "setup.go") + read(t, "verify.go")
 	for _, folder := range []string{"party/config", "party/analysis", "bus/natsserver"} {
 		name := filepath.Base(folder)
 		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join("../..", folder, name+".go"), nil,

@@ -22,18 +22,7 @@ func play(ctx context.Context, nc *nats.Conn, name string, o options) (*analysis
 	if err != nil {
 		return nil, err
 	}
-	party := riskprop.Party{
-		Conn:    nc,
-		Session: session,
-		Data:    records[name],
-		Config: &config.Party{
-			Name:          name,
-			Identity:      filepath.Join(o.dir, name, identityFile),
-			Consortium:    filepath.Join(o.dir, consortiumFile),
-			Log:           o.log,
-			SharedAccount: true, // all players log in to the same NATS account
-		},
-	}
+	party := riskprop.Party{Conn: nc, Config: configOf(name, o), Session: session, Data: records[name]}
 	party.Hooks.Progress = func(e riskprop.Event) {
 		if o.verbose || e.Kind == riskprop.Warning || e.Kind == riskprop.Outage {
 			log.Printf("%s: %s", name, e.Text)
@@ -43,5 +32,18 @@ func play(ctx context.Context, nc *nats.Conn, name string, o options) (*analysis
 	if err != nil {
 		return nil, err
 	}
+	if outcome.Records == 0 { // this call had nothing left to send
+		log.Printf("%s: this is the stored result of %s; for a new run, pass another -session", name, o.session)
+	}
 	return outcome.Result, nil
+}
+
+func configOf(name string, o options) *config.Party {
+	return &config.Party{
+		Name:          name,
+		Identity:      filepath.Join(o.dir, name, identityFile),
+		Consortium:    filepath.Join(o.dir, consortiumFile),
+		Log:           o.log,
+		SharedAccount: true, // all players log in to the same NATS account
+	}
 }
