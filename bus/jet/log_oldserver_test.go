@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 
 	"riskprop/bus"
@@ -224,6 +225,27 @@ func TestOldServerLeaderIsKilled(t *testing.T) {
 	s.wantSameOrder(20, tails...)
 	s.start(leader)
 	s.wantSameOrder(20, tails[0], collect(t, s.open("c", 2*time.Minute, urls[0])))
+}
+
+// In a partly upgraded cluster, the connected server can reset a consumer, but its leader cannot.
+func TestOldServerLeadsBesideANewOne(t *testing.T) {
+	t.Parallel()
+	s := newOldSite(t, 3)
+	s.kill(0)
+	writer := s.open("b", 2*time.Minute, s.urls[1])
+	s.writeRounds(writer, 0, 2)
+	s.wantSameOrder(2, collect(t, s.open("a", 2*time.Minute, s.urls[1]))) // an old server now leads a's consumer
+
+	options, err := server.ProcessConfigFile(filepath.Join(s.dir, "0"))
+	s.must(err)
+	options.StoreDir, options.NoLog, options.NoSigs = filepath.Join(s.dir, "store0"), true, true
+	upgraded, err := server.NewServer(options)
+	s.must(err)
+	upgraded.Start()
+	t.Cleanup(upgraded.Shutdown)
+	tail := collect(t, s.open("a", time.Minute, s.urls[0]))
+	s.writeRounds(writer, 2, 4)
+	s.wantSameOrder(4, tail)
 }
 
 // A party on a partitioned server must not consider its view current or a record absent. Otherwise
