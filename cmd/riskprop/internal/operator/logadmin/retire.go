@@ -26,7 +26,7 @@ import (
 type RetireOptions struct {
 	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or the operator, already switched to a newer log."`
 	Log    string `arg:"" help:"Name of the log to retire."`
-	Force  bool   `help:"Delete the log even if members have written to it after they consented. All consents are still needed."`
+	Force  bool   `help:"Delete the log even if its heads cannot be saved, or members wrote to it after they consented. All consents are still needed."`
 	ui.Format
 }
 
@@ -143,6 +143,10 @@ func (s *commandState) deleteLog(ctx context.Context, old string, force bool) er
 			strings.Join(active, ", "), old)
 	}
 	if err := s.keepHeads(ctx, old); err != nil {
+		if !force {
+			return fmt.Errorf("nothing was deleted: cannot save the heads of %s: %w; "+
+				"fix this, or add --force to continue without them", old, err)
+		}
 		s.Warn("the register will not include the sessions of %s: %v", old, err)
 	}
 	size, err := jet.Delete(ctx, s.connection, old)
@@ -160,12 +164,20 @@ func (s *commandState) deleteLog(ctx context.Context, old string, force bool) er
 	return nil
 }
 
-// keepHeads saves the named log's heads for the register. It does nothing if the log is incomplete
-// or there is no invitation.
+// keepHeads saves the named log's heads for the register. It does nothing if the log does not
+// exist or there is no invitation.
 func (s *commandState) keepHeads(ctx context.Context, name string) error {
 	stored, err := s.handle.Logs(ctx)
-	if log := stored[name]; err != nil || log.Err != nil || log.Members == nil || s.party.Invitation == nil {
+	if err != nil || s.party.Invitation == nil {
 		return err
+	}
+	log := stored[name]
+	saved, _ := s.party.HasHeads(name)        // false on error
+	if saved && log.Stream(name).Name == "" { // resume an interrupted deletion, which removes the common stream first
+		return nil
+	}
+	if log.Err != nil || log.Members == nil {
+		return log.Err
 	}
 	return audit.SaveHeads(ctx, s.party, s.handle.Sibling(name), name, s.Hooks(s.logger))
 }
