@@ -175,6 +175,32 @@ func TestWatchMaintainsMonthlyLogs(t *testing.T) {
 	}
 }
 
+// "log watch --quota" does not undo a later increase, even if its first passes fail.
+func TestWatchKeepsARaisedQuota(t *testing.T) {
+	t.Parallel()
+	p := newMonthlyLogs(t)
+	operator, _ := p.loadParty("oscar")
+	p.retire(operator.Log) // every pass fails while the current log is retired
+	watch := p.startCommand("log", "watch", "--config=oscar.yaml", "--quota=1")
+	watch.waitFor("Watching the log.")
+	p.wantQuota(p.log, 10)
+	p.runLogCommand(cli.StatusFailed, "create", "--quota=3")
+	unaudited := *p.sessions.Consortium
+	unaudited.Auditor = nil
+	p.amend(config.Amendment{From: "2020-01", Consortium: &unaudited})
+	p.amend(config.Amendment{From: "2200-01", Log: "NEXT"})
+	watch.waitFor("Created the log NEXT") // a pass updates the existing logs first
+	p.wantQuota(p.log, 30)
+
+	p.must(os.Remove(operator.HeadsFile(operator.Log)))
+	p.amend(config.Amendment{Repeat: p.month}) // triggers a pass
+	watch.waitFor("Created the log " + operator.Log)
+	p.runLogCommand(cli.StatusOK, "create", "--quota=2")
+	p.amend(config.Amendment{From: "2201-01", Log: "LAST"})
+	watch.waitFor("Created the log LAST")
+	p.wantQuota("LAST", 20)
+}
+
 func TestBackupsOfMonthlyLogs(t *testing.T) {
 	t.Parallel()
 	p := newMonthlyLogs(t)

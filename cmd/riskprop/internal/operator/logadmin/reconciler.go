@@ -134,7 +134,7 @@ func (r *reconciler) pass(ctx context.Context) error {
 		return err
 	}
 	r.rest = restRatio * time.Since(begun)
-	r.latest.Store(&plan)
+	first := r.latest.Swap(&plan) == nil
 	logs, retired := r.live(plan)
 	empty := !slices.ContainsFunc(logs, func(log logspec.Log) bool { return log.Stored != nil })
 	restoring := slices.ContainsFunc(logs, func(log logspec.Log) bool {
@@ -142,7 +142,10 @@ func (r *reconciler) pass(ctx context.Context) error {
 	})
 	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return (restoring && log.Past) || !r.needsUpdate(log) })
 	r.report = report{Log: r.party.Log}
-	return errors.Join(retired, r.each(ctx, inApplyOrder(logs), func(s *commandState, log logspec.Log) error {
+	err = errors.Join(retired, r.each(ctx, inApplyOrder(logs), func(s *commandState, log logspec.Log) error {
+		if !first && log.Stored != nil && quotaOf(s.log, log.Stored.Streams) > s.log.Quota {
+			s.log.Quota = 0 // "log create" may have raised the quota since the first pass
+		}
 		// If the servers have no logs, data may have been lost. Warn about this for the current
 		// log.
 		log.MaybeLost = log.MaybeLost || (empty && log.Name == r.party.Log)
@@ -152,6 +155,12 @@ func (r *reconciler) pass(ctx context.Context) error {
 		r.applied[log.Name] = planKey(log)
 		return nil
 	}))
+	if err == nil {
+		// --quota has been applied, so stop enforcing it. A log created later inherits the latest
+		// log's quota, which "log create" may have changed in the meantime.
+		r.log.Quota = 0
+	}
+	return err
 }
 
 // needsUpdate reports whether log must be created or reconfigured to match the plan. A log or

@@ -64,11 +64,6 @@ func (s *commandState) watch(ctx context.Context) error {
 	if failed != nil && (!s.several() || r.latest.Load() == nil || ownsNone) {
 		return failed
 	}
-	if failed == nil {
-		// --quota has been applied, so stop enforcing it. A log created later inherits the latest
-		// log's quota, which "log create" may have changed in the meantime.
-		r.log.Quota = 0
-	}
 	s.report = r.report
 	w := r.watcher
 	ctx, cancel := context.WithCancel(ctx)
