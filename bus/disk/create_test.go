@@ -160,3 +160,30 @@ func wantOnlyEntries(t testing.TB, folder string, names ...string) {
 		}
 	}
 }
+
+// Files can be delivered into a folder that the user cannot read.
+func TestWriteOnlyFolder(t *testing.T) {
+	if os.Geteuid() <= 0 {
+		t.Skip("file modes do not restrict this user")
+	}
+	dir := t.TempDir()
+	if err := os.Chmod(dir, 0o300); err != nil {
+		t.Fatal(err)
+	}
+	defer os.Chmod(dir, 0o700)
+	for name, err := range map[string]error{
+		"created":    Create(filepath.Join(dir, "created"), []byte("1"), Public),
+		"written":    Output{Dir: dir}.Write(File{Path: "written", Data: []byte("1")}),
+		"new/nested": Output{Dir: dir}.Write(File{Path: "new/nested", Data: []byte("1")}),
+	} {
+		if text, _ := os.ReadFile(filepath.Join(dir, name)); err != nil || string(text) != "1" {
+			t.Errorf("%s has %q: %v", name, text, err)
+		}
+	}
+	if err := SyncFolder(dir); err != nil {
+		t.Error(err)
+	}
+	if err := SyncFolder(filepath.Join(dir, "missing")); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a missing folder: %v", err)
+	}
+}
