@@ -94,9 +94,15 @@ func (o Options) measureNewMonth(t trial, now []*learn.Features, past learned) (
 	return ap, nil
 }
 
-// summarizeNewMonth fills in r.NewMonth, averaging each step over the networks on which it was
-// measured.
+// summarizeNewMonth fills in r.NewMonth, averaging each step over all networks. It omits the
+// table if any network has no result, since an average of the others would be biased.
 func (r *report) summarizeNewMonth(results []result) {
+	for _, one := range results {
+		if one.ahead == nil {
+			r.noAhead = one.noAhead
+			return
+		}
+	}
 	for i, name := range stepNames {
 		var samples []float64
 		for _, one := range results {

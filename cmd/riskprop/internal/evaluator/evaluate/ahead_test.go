@@ -67,15 +67,20 @@ func TestNewMonthScoresIgnoreReports(t *testing.T) {
 	}
 }
 
-// The summary omits networks without a model and steps that were not measured.
+// The summary omits steps that were not measured, and is empty unless every network has a model.
 func TestSummarizeNewMonth(t *testing.T) {
 	var r report
-	r.summarizeNewMonth([]result{{ahead: []float64{0.1, 0.5}}, {}, {ahead: []float64{0.3, 0.7}}})
+	r.summarizeNewMonth([]result{{ahead: []float64{0.1, 0.5}}, {ahead: []float64{0.3, 0.7}}})
 	var got []string
 	for _, s := range r.NewMonth {
 		got = append(got, fmt.Sprintf("%s %.0f", s.Name, s.Mean))
 	}
 	if want := []string{"local model 20", "with experience 60"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
+	}
+	r = report{}
+	r.summarizeNewMonth([]result{{ahead: []float64{0.1, 0.5}}, {}, {ahead: []float64{0.3, 0.7}}})
+	if r.NewMonth != nil {
+		t.Errorf("two of three networks give %v", r.NewMonth)
 	}
 }

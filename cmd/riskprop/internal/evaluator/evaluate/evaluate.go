@@ -299,6 +299,9 @@ func (o Options) measureNetwork(ctx context.Context, d, earlier *data, seed uint
 	if err != nil && o.History != "" {
 		return r, fmt.Errorf("--history: %w", err)
 	}
+	if r.ahead == nil {
+		r.noAhead = cmp.Or(err, r.noModel)
+	}
 	rows := o.rows(r.noModel == nil)
 	r.outcomes, err = each(ctx, len(rows), func(i int) (outcome, error) { return t.measure(rows[i]), nil })
 	return r, err

@@ -29,6 +29,7 @@ type report struct {
 
 	options  Options
 	noModel  error       // why the local model's rows were skipped, or nil
+	noAhead  error       // why NewMonth was skipped, or nil
 	periods  int         // number of periods in user-supplied data
 	layers   bool        // whether the labels identify layering accounts
 	networks []qualities // --grid results, one entry per network

@@ -16,6 +16,7 @@ type result struct {
 	outcomes []outcome
 	noModel  error     // why no local model is available, or nil
 	ahead    []float64 // average precision on a new month for each entry of stepNames; nil without models
+	noAhead  error     // why ahead is nil
 }
 
 // line holds a row's figures, averaged over all networks. Each Estimate is in percent, or is nil if
@@ -122,6 +123,9 @@ func (r display) showSummary() {
 	r.Table(t)
 	if r.noModel != nil {
 		r.Note("skipping the local model rows: %v", r.noModel)
+	}
+	if r.noAhead != nil && (r.Data == "" || r.noModel == nil) { // with --data, both have the same cause
+		r.Note("skipping the table for a new month: %v", r.noAhead)
 	}
 	if r.periods > 1 {
 		r.Note("the %d periods are merged into one", r.periods)
