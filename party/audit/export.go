@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -133,18 +134,13 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 	return nil
 }
 
-// errIncompleteExport returns the error for an export that stopped early. It deliberately does not
-// wrap the context's cancellation cause, which callers would take to mean that nothing was written.
+// errIncompleteExport returns the error for an export that stopped early.
 func errIncompleteExport(ctx context.Context, err error) error {
-	const text = "the export is incomplete (run the same command to resume): "
-	if cause := context.Cause(ctx); cause != nil {
-		return errors.New(text + cause.Error())
-	}
 	if errors.Is(err, bus.ErrTaken) {
 		return fmt.Errorf("cannot resume an export that was started from a different log (remove its .part file): %w",
 			err)
 	}
-	return fmt.Errorf(text+"%w", err)
+	return fmt.Errorf("the export is incomplete (run the same command to resume): %w", cmp.Or(context.Cause(ctx), err))
 }
 
 // sessionsToExport returns the sessions in found. Unless alone is true, it inserts each separate

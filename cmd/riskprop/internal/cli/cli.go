@@ -177,12 +177,11 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 }
 
 // explainInterruption adds an explanation for the user if err was caused by cancelling ctx. If
-// incremental is true, the command may already have changed files, and the user is told to rerun
-// it.
+// incremental is true, the user is told to rerun the command, which resumes its work.
 func explainInterruption(ctx context.Context, err error, incremental bool) error {
-	format := "stopped, nothing was written: %w"
+	format := "stopped: %w"
 	if incremental {
-		format = "stopped: %w; run the same command to resume"
+		format += "; run the same command to resume"
 	}
 	cause := context.Cause(ctx)
 	switch {

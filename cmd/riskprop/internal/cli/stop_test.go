@@ -38,7 +38,7 @@ func TestInterruptedDemoLeavesNoFiles(t *testing.T) {
 			if status := cli.Run(ctx, args, stdout, &stderr); status != cli.StatusFailed {
 				t.Errorf("status %d", status)
 			}
-			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped, nothing was written: "+cause.Error()+"\n") {
+			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped: "+cause.Error()+"\n") {
 				t.Error(stderr.String())
 			}
 			clitest.NothingLeft(t)
@@ -50,7 +50,7 @@ func TestInterruptedDemoLeavesNoFiles(t *testing.T) {
 			if status := cli.Run(t.Context(), args, stdout, &stderr); status != cli.StatusFailed {
 				t.Errorf("status %d", status)
 			}
-			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped, nothing was written: write to standard output: "+cause.Error()+"\n") {
+			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped: write to standard output: "+cause.Error()+"\n") {
 				t.Error(stderr.String())
 			}
 			clitest.NothingLeft(t)
@@ -68,7 +68,7 @@ func TestCancelledBeforeStart(t *testing.T) {
 	cancel()
 	for _, args := range [][]string{{"gen", "--out=new"}, {"plain", "--data=data", "--out=new"}} {
 		var stdout, stderr bytes.Buffer
-		if status := cli.Run(ctx, args, &stdout, &stderr); status != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped, nothing was written") {
+		if status := cli.Run(ctx, args, &stdout, &stderr); status != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped: ") {
 			t.Errorf("%v: status %d: %s", args, status, stderr.String())
 		}
 	}
@@ -114,7 +114,7 @@ func TestSignal(t *testing.T) {
 		t.Fatal(err)
 	}
 	exit, ok := errors.AsType[*exec.ExitError](c.Wait())
-	if !ok || exit.ExitCode() != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped, nothing was written: interrupt signal") {
+	if !ok || exit.ExitCode() != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped: interrupt signal") {
 		t.Errorf("%v: %s", exit, stderr.String())
 	}
 	clitest.NothingLeft(t)

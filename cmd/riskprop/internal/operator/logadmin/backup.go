@@ -120,13 +120,7 @@ func (o BackupOptions) compare(ctx context.Context, s *commandState, folder, tra
 	if o.Keep > 0 {
 		err = s.prune(ctx, folder, trash, o.Keep)
 	}
-	err = cmp.Or(s.checkLatest(ctx, folder), err)
-	// Do not wrap a cancellation, or the CLI would report that nothing was written.
-	if errors.Is(err, context.Canceled) {
-		return errors.New(
-			"the backup was saved, but comparing it with the earlier ones was interrupted: run this command again")
-	}
-	return err
+	return cmp.Or(s.checkLatest(ctx, folder), err)
 }
 
 func partialFolder(out, log string) string { return filepath.Join(out, "."+log+".partial") }

@@ -239,9 +239,8 @@ func (f *forgetter) eachLog(ctx context.Context, logs []config.Log, step func(co
 	for _, log := range logs {
 		outcome := logOutcome{Log: log.Name}
 		err := step(log, &outcome)
-		// Do not wrap ctx.Err(), or the CLI would wrongly report that nothing was written.
 		if ctx.Err() != nil {
-			return errors.New("interrupted; run the same command to resume")
+			return context.Cause(ctx)
 		}
 		if err != nil {
 			outcome.Result = outcomeFailed

@@ -2,6 +2,7 @@ package logadmin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -207,10 +208,9 @@ func (o RestoreOptions) restore(ctx context.Context, s *commandState, log logspe
 	if errors.Is(err, jet.ErrInUse) {
 		return unchanged(err)
 	}
-	// Do not wrap err, or the CLI would report an interrupt as if nothing had been written.
 	if err != nil {
-		err = s.addStorageLimits(ctx, err)
-		return fmt.Errorf("the log %s was not fully restored: run this command again: %v", s.log.Name, err)
+		err = cmp.Or(context.Cause(ctx), s.addStorageLimits(ctx, err))
+		return fmt.Errorf("the log %s was not fully restored: run this command again: %w", s.log.Name, err)
 	}
 	s.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
 	if err := s.prepare(ctx, false); err != nil || (!log.Past && !log.Replaced) {
