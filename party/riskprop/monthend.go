@@ -43,7 +43,7 @@ func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 			remedy = "each new key gives a cheat another try, so find the cause with the other banks " +
 				"(see docs/troubleshooting.md). Then"
 		}
-		return "alarm", fmt.Errorf("%s has %s to review, and no score was sent: %s, "+
+		return "alarm", fmt.Errorf("%s has %s to review: %s, "+
 			"unless this is a dry run, run riskprop monthly --month %[1]s --accept %[4]s",
 			w.month, human.Count(len(w.record.Alarms), "alarm"), remedy, w.record.AlarmCode())
 	case step.Checked:

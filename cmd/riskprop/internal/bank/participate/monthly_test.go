@@ -234,6 +234,9 @@ func TestMonthlyAlarm(t *testing.T) {
 		if len(o.Alarms) == 0 || o.Run != nil || strings.Contains(c.stderr, accountMark) {
 			t.Errorf("%+v: %s", o, c.stderr)
 		}
+		if strings.Contains(o.Reason, "sent") { // a restored bank may have sent scores, and only the log can tell
+			t.Error(o.Reason)
+		}
 	}
 	l.export("2025-02", 8, "alice")
 	l.start("alice", "2025-02", "--accept").ends(cli.StatusFailed, "failed")
