@@ -9,14 +9,19 @@ import (
 	"strconv"
 
 	"riskprop/bus/disk"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger/tabular"
 )
 
-// FolderWarnings returns the warnings from [IgnoredFiles]. It also warns if the transactions file
-// in dir has a different size and a lower total amount than "riskprop prepare" recorded. Users may
-// edit the file, so the difference is not an error.
+// FolderWarnings returns the warnings from [IgnoredFiles]. It also warns if a file that "riskprop
+// monthly" wrote to dir is missing or truncated, or if the transactions file has a different size
+// and a lower total amount than "riskprop prepare" recorded. Users may edit that command's output,
+// so the difference is not an error.
 func FolderWarnings(dir string) []string {
 	warnings := IgnoredFiles(dir)
+	if err := store.CheckData(dir, store.DataFiles...); err != nil {
+		return append(warnings, err.Error()+", so results may be incomplete: restore them from a backup")
+	}
 	path := filepath.Join(dir, TransactionsFile)
 	written := readWrittenTotals(dir)
 	if info, err := os.Stat(path); err != nil || written.Money <= 0 || info.Size() == written.Bytes {

@@ -67,6 +67,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	if w.record.Codes == "" { // the record may be from release 0.3.0, which stored neither Codes nor Visible
 		s.Record.Visible = w.showsReports
 	}
+	s.Damaged = store.CheckData(w.folders.Dir(w.month), store.DataFiles...) != nil
 	s.Results = w.files().HasScores(w.record.Session)
 	if w.DryRun {
 		s.Mode = step.DryRun

@@ -92,6 +92,10 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 		w.Hooks.Notify(Info, "%s continues without %s. Payments with an absent bank are treated as payments with an "+
 			"outside bank.", next.Session, human.List(absent))
 	}
+	err = w.builder.Repair(ctx, w.month, config.AccountsFile, config.TransactionsFile, config.MarginFile)
+	if err != nil {
+		return err
+	}
 	if err := w.load(ctx, terms, next.Session); err != nil {
 		return err
 	}

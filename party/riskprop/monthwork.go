@@ -145,6 +145,11 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		w.session = cmp.Or(next.Session, w.session)
 		w.warnIfFrozen(ctx, s, next)
 		w.updateLocalReport(next)
+		if next.Kind == step.Done && !w.DryRun {
+			if err := w.builder.Repair(ctx, w.month, store.PreparedFiles...); err != nil {
+				w.Hooks.Notify(Warning, "%v", err) // not fatal, since the results are intact
+			}
+		}
 		if next.Kind.Ends() {
 			return w.end(s, next)
 		}

@@ -214,7 +214,7 @@ func (r *run) prepare() error {
 			r.Notify(Warning, "%v", err)
 		}
 		labels, err := r.readLabels(r.ledger)
-		if err != nil {
+		if err != nil && r.labels == nil { // a month reports invalid labels itself, and still writes its report
 			r.Notify(Warning, "there will be no report: %v", err)
 		}
 		for _, warning := range analysis.DisclosureWarnings(r.ledger, labels.ByID, manifest) {

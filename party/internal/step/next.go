@@ -98,7 +98,7 @@ func (s Snapshot) history() Step {
 func (s Snapshot) dataStep() (next Step, needed bool) {
 	in := s.inputs()
 	awaited := in.Export == "" || s.Uploading
-	outdated := s.stale() || s.Record.Session != ""
+	outdated := s.stale() || s.Damaged || s.Record.Session != ""
 	switch {
 	case s.Broken:
 		return s.conclude(schema.MonthFailed, Step{Kind: Fail}), true

@@ -35,6 +35,10 @@ type Record struct {
 	// digest stays the same.
 	Refused string `json:"refused,omitempty"`
 
+	// Written describes the data files as they were built, by name. It omits totals.json, and is
+	// nil in releases up to 0.6.0.
+	Written map[string]File `json:"written,omitempty"`
+
 	Alarms   alarm.List        `json:"alarms,omitempty"`   // alarms raised by the export, labels or attempts
 	Accepted string            `json:"accepted,omitempty"` // when a person accepted the alarms
 	Trained  map[string]int    `json:"trained,omitempty"`  // number of reports used for training, by month
@@ -51,6 +55,12 @@ type Record struct {
 
 	Attempt   Attempt      `json:"attempt,omitzero"`   // the bank's latest attempt
 	Announced Announcement `json:"announced,omitzero"` // the bank's latest event
+}
+
+// File identifies the content of a data file.
+type File struct {
+	Size int64  `json:"size"`
+	Hash string `json:"hash"`
 }
 
 // Attempt records the terms and export with which a bank began a session. Release 0.3.0 did not

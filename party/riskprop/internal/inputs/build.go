@@ -79,6 +79,12 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	alarms := old.Alarms.OfKind(alarm.Export)
 	listed := b.Exports.Rehash(month)
 	files, sameFiles := b.Exports.contentDigest(month, b.Folders.Dir(month), old)
+	if damage := store.CheckData(b.Folders.Dir(month), store.DataFiles...); damage != nil {
+		if next.Kind == step.Reuse {
+			return fmt.Errorf("%w: restore them, or the export in %s", damage, b.Exports.dir(month))
+		}
+		b.Notifier.WarnOnce("%v; preparing %s again", damage, month)
+	}
 	if next.Kind == step.Reuse {
 		b.Notifier.Notify(client.Info, "The export of %s is gone; reusing its prepared data.", month)
 		err = copyPrepared(b.Folders.Dir(month), dir)
@@ -115,6 +121,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	}
 	record.LabelsFile = b.Folders.LabelsPath(b.Folders.Dir(month))
 	record.TrainOn = b.Config.Monthly.TrainOn
+	record.Written = describeFiles(dir)
 	if err := store.WriteRecord(dir, record); err != nil || b.Folders.DryRun {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/config"
 	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
@@ -18,7 +19,7 @@ import (
 // usable month in month.History(), or "" if there is none.
 func (b *Builder) baseline(ctx context.Context, month store.Month) (string, error) {
 	for _, earlier := range month.History() {
-		dir, err := b.earlierFolder(ctx, earlier)
+		dir, err := b.earlierFolder(ctx, earlier, config.AccountsFile, config.TotalsFile)
 		// If month is itself an earlier month, skip baselines that cannot be prepared, so that an
 		// old export format cannot block b.Month.
 		if err != nil && month != b.Month && ctx.Err() == nil {
@@ -31,14 +32,15 @@ func (b *Builder) baseline(ctx context.Context, month store.Month) (string, erro
 }
 
 // earlierFolder brings an earlier month's data folder up to date and returns its path. It returns
-// "" if the month has no data, or if its export raised alarms that the user has not accepted.
-func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string, error) {
+// "" if the month has no data, or if its export raised alarms that the user has not accepted. It
+// fails if one of the needed files is damaged and cannot be repaired.
+func (b *Builder) earlierFolder(ctx context.Context, month store.Month, needed ...string) (string, error) {
 	for {
 		next, err := b.earlierStep(month)
 		switch {
 		case err != nil || next.Kind == step.NoExport:
 			return "", err
-		case next.Kind == step.Usable:
+		case next.Kind == step.Usable && store.CheckData(b.Folders.Dir(month), needed...) == nil:
 			return b.Folders.Dir(month), nil
 		case next.Kind == step.Alarm:
 			b.Notifier.WarnOnce("%s has unaccepted alarms and is not used for comparison or training: "+
@@ -47,6 +49,9 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string,
 		}
 		err = b.Folders.WithLock(month, func() error {
 			next, err := b.earlierStep(month) // recheck: another invocation may have just begun a session
+			if next.Kind == step.Usable && err == nil {
+				return b.Repair(ctx, month, needed...)
+			}
 			if err != nil || next.Kind != step.Prepare {
 				return err
 			}
@@ -54,6 +59,9 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month) (string,
 		})
 		if errors.Is(err, store.ErrLocked) { // another invocation is working on that month
 			err = lockBackoff(ctx)
+		}
+		if err != nil && next.Kind == step.Usable {
+			return "", err
 		}
 		b.unprepared[month] = err
 	}

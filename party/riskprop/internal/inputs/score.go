@@ -30,7 +30,7 @@ type scorer struct {
 	late     bool // the month's deadline has passed
 
 	// earlierFolder returns an earlier month's up-to-date data folder, or "" if none is usable.
-	earlierFolder func(context.Context, store.Month) (string, error)
+	earlierFolder func(ctx context.Context, month store.Month, needed ...string) (string, error)
 }
 
 // alarms returns an alarm if training is enabled and the number of reported accounts has fallen
@@ -265,7 +265,7 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 		if !concerned[string(name)] {
 			continue
 		}
-		dir, err := s.earlierFolder(ctx, name)
+		dir, err := s.earlierFolder(ctx, name, config.AccountsFile, config.TransactionsFile)
 		if err != nil {
 			return nil, err
 		}

@@ -74,14 +74,15 @@ func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 	runs, _ := store.RunHeaders(w.Config.Scores) // the folder may not exist before the first run
 	for _, run := range runs {
 		info, err := os.Stat(run.Path(analysis.FrozenFile))
-		if err == nil && run.Month() < month {
+		if err == nil && !run.Missing() && run.Month() < month {
 			text = fmt.Appendln(text, filepath.Base(run.Dir), info.Size())
 		}
 	}
 	return store.Digest(text)
 }
 
-// refresh rebuilds the report and the cases of a finished month, if their inputs have changed.
+// refresh rebuilds the report and the cases of a finished month, if their inputs have changed or
+// they are lost.
 func (w *Writer) refresh(month store.Month) error {
 	dir := w.Config.Store().DataDir(month)
 	record, err := store.ReadRecord(dir)
@@ -92,11 +93,14 @@ func (w *Writer) refresh(month store.Month) error {
 	run := disk.Output{Dir: w.Config.Store().RunDir(record.Session), Private: true}
 	inputs := w.InputsDigest(month, outcomes)
 	current := record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts
-	if current && store.Exists(run.Path(analysis.ReportFile)) {
+	if current && store.HasContent(run.Dir, analysis.ReportFile, analysis.CasesFile) {
 		return nil
 	}
 	if err := w.Folders.PointToLabels(dir, &record); err != nil {
 		return err
+	}
+	for _, warning := range config.FolderWarnings(dir) {
+		w.Notifier.WarnOnce("%s", warning)
 	}
 	w.Notifier.Notify(client.Activity, "reading the run of %s", month)
 	result, err := analysis.ReadWith(w.Folders.Cache(dir), dir, run.Dir)
@@ -127,6 +131,7 @@ func (w *Writer) refresh(month store.Month) error {
 // any.
 func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) error {
 	previous := result.FindPrevious(scores)
+	warnOfLostRuns(result, scores, previous, hooks)
 	if previous == "" {
 		return nil
 	}
@@ -137,4 +142,19 @@ func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) 
 		return fmt.Errorf("cannot read the previous run in %s (run riskprop report for details)", previous)
 	}
 	return nil
+}
+
+// warnOfLostRuns warns of results in the scores folder that could have taken the place of previous,
+// but whose run.json is missing.
+func warnOfLostRuns(result *analysis.Result, scores, previous string, hooks client.Hooks) {
+	from := store.MonthOf(filepath.Base(previous), "")
+	to := store.MonthOf(result.Run.Session, result.Run.Parameters["covers"])
+	runs, _ := store.RunHeaders(scores) // the folder may not exist before the first run
+	for _, run := range runs {
+		lost := run.Missing() && !run.Written().IsZero()
+		if month := run.Month(); lost && month != "" && from <= month && month < to {
+			hooks.Notify(client.Warning, "skipping the comparison with %s, which has no %s: "+
+				"run %s again to recover it from the log", run.Dir, analysis.RunFile, month)
+		}
+	}
 }

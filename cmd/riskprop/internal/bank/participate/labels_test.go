@@ -146,7 +146,7 @@ func TestTruncatedEarlierMonth(t *testing.T) {
 	l.untilSession("2025-02", func(m *riskprop.Month) {
 		m.Hooks.Progress = func(e riskprop.Event) {
 			if e.Kind == riskprop.Warning && strings.Contains(e.Text, "2025-01") &&
-				strings.Contains(e.Text, "totals.json") {
+				strings.Contains(e.Text, "transactions.csv") {
 				warnings.Add(1)
 			}
 		}
@@ -154,4 +154,5 @@ func TestTruncatedEarlierMonth(t *testing.T) {
 	if warnings.Load() != 1 {
 		t.Errorf("got %d warnings about January, want 1", warnings.Load())
 	}
+	l.wantFile(path, text)
 }

@@ -284,7 +284,7 @@ func TestAbsentBankWithSimilarName(t *testing.T) {
 func (l *league) spoilLocal(month string) (restore func()) {
 	name := "alice/data/" + month + "/alice/transactions.csv"
 	good := l.read(name)
-	l.write(name, "no,such\ncolumns,here\n")
+	l.write(name, strings.Repeat("no,such\ncolumns,here\n", len(good)/20+1)) // a shorter file would be rebuilt
 	l.label(accountOf("alice", 0) + ",cleared\n")
 	return func() { l.write(name, good) }
 }

@@ -1,0 +1,64 @@
+package store
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/party/internal/step"
+)
+
+// CheckData returns an error if any of the named files in the data folder dir is missing or shorter
+// than "riskprop monthly" wrote it. It accepts a folder that has no valid record.
+func CheckData(dir string, names ...string) error {
+	record, _ := ReadRecord(dir) // "riskprop monthly" reports a corrupt record
+	if !record.Exists() {
+		return nil
+	}
+	var totals struct{ Written struct{ Bytes int64 } }
+	text, err := disk.ReadText(filepath.Join(dir, totalsFile))
+	lostTotals := errors.Is(err, fs.ErrNotExist) || (err == nil && json.Unmarshal(text, &totals) != nil)
+	written := record.Written
+	if written == nil { // infer minimum sizes for releases up to 0.6.0
+		written = map[string]step.File{"accounts.csv": {Size: 1}, "transactions.csv": {Size: 1}}
+		if record.Session == "" { // these releases let a session use a shortened file
+			written["transactions.csv"] = step.File{Size: max(1, totals.Written.Bytes)}
+		}
+		if record.Trained != nil {
+			written["reasons.csv"] = step.File{Size: 1}
+		}
+	}
+	damaged := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		if name == totalsFile {
+			return !lostTotals
+		}
+		return !isShorter(filepath.Join(dir, name), written[name].Size)
+	})
+	if len(damaged) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s has missing or truncated files (%s)", dir, strings.Join(damaged, ", "))
+}
+
+// isShorter reports whether the file at path has fewer than size bytes. A missing file has none.
+func isShorter(path string, size int64) bool {
+	info, err := os.Stat(path)
+	if err != nil {
+		return size > 0 && errors.Is(err, fs.ErrNotExist)
+	}
+	return info.Size() < size
+}
+
+// HasContent reports whether each of the named files in dir exists and is not empty.
+func HasContent(dir string, names ...string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool {
+		info, err := os.Stat(filepath.Join(dir, name))
+		return err != nil || info.Size() == 0
+	})
+}

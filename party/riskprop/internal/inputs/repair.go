@@ -1,0 +1,94 @@
+package inputs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"riskprop/bus/disk"
+	"riskprop/party/config"
+	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
+)
+
+// describeFiles returns the value of step.Record.Written for the data in dir.
+func describeFiles(dir string) map[string]step.File {
+	files := make(map[string]step.File)
+	for _, name := range store.DataFiles {
+		path := filepath.Join(dir, name)
+		if info, err := os.Stat(path); err == nil && name != config.TotalsFile {
+			files[name] = step.File{Size: info.Size(), Hash: hashFile(path)}
+		}
+	}
+	return files
+}
+
+// Repair makes sure that the needed files of month's data are intact. If one is not, Repair
+// converts the original export again, and restores each damaged file that comes out as it was
+// first written. It is therefore safe for data that a session has used. The caller must hold the
+// month's lock.
+func (b *Builder) Repair(ctx context.Context, month store.Month, needed ...string) error {
+	damage := store.CheckData(b.Folders.Dir(month), needed...)
+	if damage == nil {
+		return nil
+	}
+	if err := b.restoreFiles(ctx, month); err != nil {
+		return fmt.Errorf("%w: restore them from a backup, since rebuilding them failed: %w", damage, err)
+	}
+	if store.CheckData(b.Folders.Dir(month), needed...) != nil {
+		return fmt.Errorf("%w, and %s cannot reproduce them: restore them from a backup, "+
+			"or move the damaged folder away to have the month prepared again", damage, b.Exports.dir(month))
+	}
+	b.Notifier.WarnOnce("%v; rebuilt them from the export", damage)
+	return nil
+}
+
+// restoreFiles restores the damaged files of month that its export reproduces. A dry run restores
+// them in a temporary copy of the month's folder.
+func (b *Builder) restoreFiles(ctx context.Context, month store.Month) error {
+	dir := b.Folders.Dir(month)
+	record, err := b.Folders.Record(month)
+	if _, same := b.Exports.contentDigest(month, dir, record); err != nil || !same {
+		return err
+	}
+	stage, remove, err := disk.Stage(filepath.Dir(b.Config.Store().DataDir(month)))
+	if err != nil {
+		return err
+	}
+	b.cleanups = append(b.cleanups, remove)
+	if _, err := b.prepare(ctx, month, stage); err != nil {
+		return err
+	}
+	fresh := filepath.Join(stage, b.Config.Name)
+	var files []disk.File
+	for _, name := range store.DataFiles {
+		if store.CheckData(dir, name) == nil {
+			if path := filepath.Join(dir, name); b.Folders.DryRun && store.Exists(path) {
+				files = append(files, copyOf(path, name))
+			}
+			continue
+		}
+		compared, want := name, record.Written[name].Hash
+		// No session reads the totals, and they also depend on the previous month. They only have
+		// to describe the same payments.
+		if name == config.TotalsFile {
+			compared = config.TransactionsFile
+			want = cmp.Or(record.Written[compared].Hash, hashFile(filepath.Join(dir, compared)))
+		}
+		if want != "" && hashFile(filepath.Join(fresh, compared)) == want {
+			files = append(files, copyOf(filepath.Join(fresh, name), name))
+		}
+	}
+	if !b.Folders.DryRun {
+		defer remove()
+		return disk.Output{Dir: dir, Private: true}.Write(files...)
+	}
+	out := disk.Output{Dir: filepath.Join(stage, "copy", b.Config.Name), Private: true}
+	if err := out.Write(files...); err != nil {
+		return err
+	}
+	b.Folders.Stage(month, out.Dir)
+	return store.WriteRecord(out.Dir, record)
+}
