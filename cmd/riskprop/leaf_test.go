@@ -123,25 +123,32 @@ func (s *leafSite) runInSharedAccount(hub, leaf string) {
 		riskprop audit export -c auditor --session run --file run.rplog
 		riskprop audit run.rplog
 		if grep Violation hub.log; then exit 1; fi`)
-	s.checkAuditorIsReadOnly()
+	s.checkAuditorPermissions()
 }
 
-func (s *leafSite) checkAuditorIsReadOnly() {
+func (s *leafSite) checkAuditorPermissions() {
+	quiet := nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})
 	nc, err := nats.Connect("tls://auditor:PASSWORD@127.0.0.1:"+s.hubPort,
-		nats.RootCAs(filepath.Join(s.dir, "nats/ca.pem")), nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {}))
+		nats.RootCAs(filepath.Join(s.dir, "nats/ca.pem")), quiet)
 	clitest.Check(s, err)
 	defer nc.Close()
+	const api = jetstream.DefaultAPIPrefix
 	subjects := []string{"heads.RISK.risk.x.keygen.0.all.bob.head", "parts.RISK.risk.x.keygen.0.all.bob.0"}
 	for _, call := range []string{"STREAM.DELETE.RISK", "STREAM.PURGE.RISK", "STREAM.UPDATE.RISK", "STREAM.CREATE.NEW",
 		"STREAM.MSG.DELETE.RISK", "CONSUMER.DELETE.RISK.bob", "CONSUMER.RESET.RISK.bob", "CONSUMER.CREATE.RISK.bob"} {
-		subjects = append(subjects, jetstream.DefaultAPIPrefix+call)
+		subjects = append(subjects, api+call)
 	}
 	for _, subject := range subjects {
 		clitest.Check(s, errors.Join(nc.Publish(subject, nil), nc.Flush()))
-		if err := nc.LastError(); !errors.Is(err, nats.ErrPermissionViolation) || !strings.Contains(err.Error(), subject) {
+		err := nc.LastError()
+		if !errors.Is(err, nats.ErrPermissionViolation) || !strings.Contains(err.Error(), subject) {
 			s.Errorf("the auditor may publish to %s", subject)
 		}
 	}
+
+	// The manual states this limit: the server publishes a reply to any subject of the account.
+	clitest.Check(s, nc.PublishRequest(api+"DIRECT.GET.RISK-HEADS-bob.none", api+"STREAM.DELETE.RISK-PARTS-bob", nil))
+	s.script("while [ -e store/jetstream/ALL/streams/RISK-PARTS-bob ]; do sleep 0.1; done")
 }
 
 func TestLeafNodeOfTheManual(t *testing.T) {
