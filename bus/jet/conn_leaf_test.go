@@ -31,7 +31,7 @@ var leafLog = jet.LogConfig{Name: "R", Members: []string{"a"}}
 const (
 	toHub       = `mappings: {"$JS.API.>": "$JS.hub.API.>", "RISK.API.>": "$JS.hub.API.>"}, `
 	anybody     = `users: [{user: u}]`
-	unmappedAPI = `users: [{user: u, permissions: {publish: ["heads.>", "parts.>", "$JS.API.>", "$JS.FC.>", "$SYS.>"]}}]`
+	unmappedAPI = `users: [{user: u, permissions: {publish: ["heads.>", "parts.>", "$JS.API.>", "$SYS.>"]}}]`
 )
 
 // newLeafSite starts the servers. account is the body of the leaf's account, and settings are added

@@ -24,7 +24,8 @@ func (g greeter) InProcessConn() (net.Conn, error) {
 	client, server := net.Pipe()
 	go func() {
 		defer server.Close()
-		fmt.Fprintf(server, `INFO {"server_name":%q,"version":%q,"cluster":%q,"jetstream":%t,"max_payload":1048576}`+"\r\n",
+		fmt.Fprintf(server,
+			`INFO {"server_name":%q,"version":%q,"cluster":%q,"jetstream":%t,"max_payload":1048576}`+"\r\n",
 			greeterName, g.version, g.cluster, g.cluster != noJetStream)
 		for lines := bufio.NewScanner(server); lines.Scan(); {
 			if lines.Text() == "PING" {

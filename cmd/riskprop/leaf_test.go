@@ -31,7 +31,8 @@ func newLeafSite(t *testing.T) *leafSite {
 	s.script(`for bank in alice bob charlie; do riskprop init $bank; done
 		riskprop init auditor --role auditor
 		riskprop init operator --role operator
-		riskprop server-config --out nats --dev-ca --port ` + s.hubPort + ` --monitor-port 0 --max-store 100GB */*.pub.yaml
+		riskprop server-config --out nats --dev-ca --monitor-port 0 --max-store 100GB \
+			--port ` + s.hubPort + ` */*.pub.yaml
 		echo '{version: 4, kind: propagate, session: run, periods: 3, delta: [0.5], key_bits: 256}' >run.yaml`)
 	return s
 }

@@ -78,7 +78,8 @@ func TestInterruptedExport(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupt signal received"))
 	err := errIncompleteExport(ctx, context.Canceled)
-	if !errors.Is(err, context.Cause(ctx)) || !strings.HasSuffix(err.Error(), "(run the same command to resume): interrupt signal received") {
+	if !errors.Is(err, context.Cause(ctx)) ||
+		!strings.HasSuffix(err.Error(), "(run the same command to resume): interrupt signal received") {
 		t.Error(err)
 	}
 }

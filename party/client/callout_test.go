@@ -76,7 +76,8 @@ func serveCallout(t *testing.T, server string, login nats.Option, issuer natsKey
 
 func TestTokenAccompaniesAnotherLogin(t *testing.T) {
 	operator, system := newKey(t, nkeys.CreateOperator), newKey(t, nkeys.CreateAccount)
-	account, service, sentinel := newKey(t, nkeys.CreateAccount), newKey(t, nkeys.CreateUser), newKey(t, nkeys.CreateUser)
+	account := newKey(t, nkeys.CreateAccount)
+	service, sentinel := newKey(t, nkeys.CreateUser), newKey(t, nkeys.CreateUser)
 	claims := jwt.NewAccountClaims(account.id)
 	claims.EnableExternalAuthorization(service.id)
 	operated := serve(t, fmt.Sprintf("operator: %q, system_account: %q, resolver: MEMORY\n"+
@@ -105,13 +106,15 @@ func TestTokenAccompaniesAnotherLogin(t *testing.T) {
 		"creds variable": {server: operated, env: env{"NATS_CREDS": creds, "NATS_TOKEN": calloutToken}},
 		"JWT variable": {server: operated, env: env{"NATS_JWT": account.issue(t, jwt.NewUserClaims(sentinel.id)),
 			"NATS_SEED": string(seed), "NATS_TOKEN": calloutToken}},
-		"user variable": {server: configured, env: env{"NATS_USER": "u", "NATS_PASSWORD": "p", "NATS_TOKEN": calloutToken}},
-		"context":       {server: operated, context: fmt.Sprintf(`{"creds": %q, "token": %q}`, creds, calloutToken)},
+		"user variable": {server: configured,
+			env: env{"NATS_USER": "u", "NATS_PASSWORD": "p", "NATS_TOKEN": calloutToken}},
+		"context": {server: operated, context: fmt.Sprintf(`{"creds": %q, "token": %q}`, creds, calloutToken)},
 		"context and token variable": {server: operated, context: fmt.Sprintf(`{"creds": %q, "token": "old"}`, creds),
 			env: env{"NATS_TOKEN": calloutToken}},
 
-		"no token":    {server: operated, settings: "creds: " + creds, refused: true},
-		"wrong token": {server: operated, env: env{"NATS_CREDS": creds, "NATS_TOKEN": calloutToken + "!"}, refused: true},
+		"no token": {server: operated, settings: "creds: " + creds, refused: true},
+		"wrong token": {server: operated, env: env{"NATS_CREDS": creds, "NATS_TOKEN": calloutToken + "!"},
+			refused: true},
 		"token alone": {server: configured, settings: "token_file: " + token, refused: true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -68,7 +68,8 @@ func TestCancelledBeforeStart(t *testing.T) {
 	cancel()
 	for _, args := range [][]string{{"gen", "--out=new"}, {"plain", "--data=data", "--out=new"}} {
 		var stdout, stderr bytes.Buffer
-		if status := cli.Run(ctx, args, &stdout, &stderr); status != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped: ") {
+		if status := cli.Run(ctx, args, &stdout, &stderr); status != cli.StatusFailed ||
+			!strings.Contains(stderr.String(), "error: stopped: ") {
 			t.Errorf("%v: status %d: %s", args, status, stderr.String())
 		}
 	}
@@ -114,7 +115,8 @@ func TestSignal(t *testing.T) {
 		t.Fatal(err)
 	}
 	exit, ok := errors.AsType[*exec.ExitError](c.Wait())
-	if !ok || exit.ExitCode() != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped: interrupt signal") {
+	if !ok || exit.ExitCode() != cli.StatusFailed ||
+		!strings.Contains(stderr.String(), "error: stopped: interrupt signal") {
 		t.Errorf("%v: %s", exit, stderr.String())
 	}
 	clitest.NothingLeft(t)

@@ -68,7 +68,8 @@ func TestBenchStopped(t *testing.T) {
 		var stderr bytes.Buffer
 		stdout := &testbed.Trigger{Text: "  key 1 of 1", Do: func() error { cancel(cause); return nil }}
 		status := cli.Run(ctx, append([]string{"bench", "--key-bits=256", "--accounts=30"}, processes...), stdout, &stderr)
-		if status != cli.StatusFailed || !strings.HasSuffix(stderr.String(), "riskprop: error: stopped: "+cause.Error()+"\n") {
+		if status != cli.StatusFailed ||
+			!strings.HasSuffix(stderr.String(), "riskprop: error: stopped: "+cause.Error()+"\n") {
 			t.Errorf("status %d: %s", status, stderr.String())
 		}
 		clitest.NothingLeft(t)
