@@ -14,7 +14,7 @@ import (
 func verify(ctx context.Context, nc *nats.Conn, name string, o options) error {
 	report, err := riskprop.Audit(ctx, riskprop.AuditOptions{
 		Conn: nc, Party: configOf(name, o), Session: o.session,
-		As: name, Records: records[name], // omit these two to verify only the public records
+		As: name, ReadData: records[name].Read, // omit these two to verify only the public records
 	})
 	if err != nil {
 		return err // wraps riskprop.ErrRefuted if verification failed

@@ -44,7 +44,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/nats-io/nats.go"
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/archive"
@@ -76,9 +75,9 @@ type Options struct {
 	// Party, if set, is used instead of the file Config. It is not modified.
 	Party *config.Party
 
-	// Conn, if set, replaces the configuration's servers, login, TLS settings and inbox prefix. The
-	// audit leaves it open, and changes none of its handlers or options.
-	Conn *nats.Conn
+	// Conn, if set, is a *nats.Conn that replaces the configuration's servers, login, TLS settings
+	// and inbox prefix. The audit leaves it open, and changes none of its handlers or options.
+	Conn *jet.Conn
 
 	// Agreed optionally gives a session's expected parameters, which must match the ones that the
 	// members signed. If Month is also set, only this session and its retries are considered.
@@ -89,10 +88,9 @@ type Options struct {
 	Data   string // data folder of the replayed member; defaults to the one in Config
 	Scores string // scores file to compare with the replayed member's scores
 
-	// Records, if set, is used instead of a data folder. It accepts any riskprop.Data.
-	Records interface {
-		Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
-	}
+	// ReadData, if set, supplies the replayed member's data instead of a folder. Set it to the Read
+	// method of a [riskprop/party/riskprop.Data].
+	ReadData func(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
 
 	// Identity is the path of the identity file that the member used in the session. It defaults to
 	// the one in Config.
@@ -145,9 +143,9 @@ func (o Options) Validate() error {
 		return errors.New("--as needs --config with the member's configuration")
 	case o.Identity != "" && o.As == "":
 		return errors.New("--identity needs --as")
-	case o.Records != nil && (!replaysMember || o.Data != ""):
-		return errors.New("the option Records needs As or Grant, and cannot be used with Data")
-	case o.Grant != "" && o.Data == "" && o.Records == nil:
+	case o.ReadData != nil && (!replaysMember || o.Data != ""):
+		return errors.New("the option ReadData needs As or Grant, and cannot be used with Data")
+	case o.Grant != "" && o.Data == "" && o.ReadData == nil:
 		return errors.New("--grant needs --data with the member's data folder")
 	case !replaysMember && (o.Data != "" || o.Scores != ""):
 		return errors.New("--data and --scores need --as or --grant: a bank's files can only be checked with its keys")

@@ -21,23 +21,20 @@ import (
 // bank replays one member's side of sessions, with its identity or with a grant for one session,
 // and compares the result with the member's data and scores.
 type bank struct {
-	name    string
-	member  *party.Identity // the member's identity; nil when replaying with a grant
-	client  *client.Client  // client that uses the member's identity
-	grant   *config.Grant   // the member's keys for one session; nil when replaying with an identity
-	config  *config.Party   // locates each session's data; nil if folder or records were given
-	folder  string          // directory containing the member's data
-	records ledgerReader    // the member's data, if they are not in a folder
-	absent  []string        // members absent from the replayed session
+	name   string
+	member *party.Identity // the member's identity; nil when replaying with a grant
+	client *client.Client  // client that uses the member's identity
+	grant  *config.Grant   // the member's keys for one session; nil when replaying with an identity
+	config *config.Party   // locates each session's data; nil if folder or readData was given
+	folder string          // directory containing the member's data
+	absent []string        // members absent from the replayed session
+
+	// readData supplies the member's data if they are not in a folder; see Options.ReadData.
+	readData func(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
 
 	scoresFile string    // file to compare with the replayed scores; may be empty
 	public     *replayer // provides the public keys
 	hooks      client.Hooks
-}
-
-// ledgerReader reads a bank's data; see Options.Records.
-type ledgerReader interface {
-	Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
 }
 
 // covers reports whether the member's side of a session can be replayed.
@@ -298,25 +295,22 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 				s.ID, b.config.Data)
 		}
 	}
-	input, err := b.input()
-	if err != nil {
-		return nil, err
+	readData := b.readData
+	if readData == nil {
+		if b.folder == "" {
+			return nil, fmt.Errorf("the configuration of %s names no data: pass --data (in Go, Data or ReadData)",
+				b.name)
+		}
+		input, err := config.ReadBank(b.folder)
+		if err != nil {
+			return nil, err
+		}
+		readData = input.Read
 	}
 	rules.Absent = b.absent
-	l, err := input.Read(rules.Compacted(), b.name, s.Roster.Names())
+	l, err := readData(rules.Compacted(), b.name, s.Roster.Names())
 	if err != nil {
 		return nil, fmt.Errorf("these data are invalid, so the session cannot have used them: %w", err)
 	}
 	return l, nil
-}
-
-// input returns the member's data.
-func (b *bank) input() (ledgerReader, error) {
-	switch {
-	case b.records != nil:
-		return b.records, nil
-	case b.folder == "":
-		return nil, fmt.Errorf("the configuration of %s names no data: pass --data (in Go, Data or Records)", b.name)
-	}
-	return config.ReadBank(b.folder)
 }

@@ -188,8 +188,8 @@ func initialScores(m schema.PropagateManifest, key *keygen.Done, own []byte) (sc
 // lineOf returns "path:line" for the first row of the named data file that matches values, or just
 // the path if none does. values is keyed by column name; columns missing from the file are ignored.
 func (b *bank) lineOf(name string, values map[string]string) (string, error) {
-	if b.records != nil {
-		return "Records", nil
+	if b.readData != nil {
+		return "ReadData", nil
 	}
 	input, err := config.ReadBank(b.folder)
 	if err != nil {

@@ -167,9 +167,9 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 	if p.Name != a.As {
 		return fmt.Errorf("--as is %s, but %s is the configuration of %s", a.As, cmp.Or(a.Config, "Party"), p.Name)
 	}
-	a.bank = &bank{name: a.As, member: identity, client: c, folder: a.Data, records: a.Records,
+	a.bank = &bank{name: a.As, member: identity, client: c, folder: a.Data, readData: a.ReadData,
 		scoresFile: a.Scores, public: a.replayer, hooks: a.Hooks}
-	if a.Data == "" && a.Records == nil {
+	if a.Data == "" && a.ReadData == nil {
 		a.bank.config = p
 	}
 	return cmp.Or(a.bank.checkKept(a.wantedMonth(p)), a.sources.checkReader(a.As))
@@ -191,7 +191,7 @@ func (a *audit) loadGrant(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		a.bank = &bank{name: grant.Name, grant: &grant, folder: a.Data, records: a.Records,
+		a.bank = &bank{name: grant.Name, grant: &grant, folder: a.Data, readData: a.ReadData,
 			scoresFile: a.Scores, public: a.replayer, hooks: a.Hooks}
 	}
 	if a.bank == nil {

@@ -116,7 +116,7 @@ func (r *Report) bankVerified() string {
 		return ""
 	case s.Bank.compared():
 		return fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s",
-			s.Bank.Scores.File, s.Bank.Party, cmp.Or(s.Bank.Data, "Records"))
+			s.Bank.Scores.File, s.Bank.Party, cmp.Or(s.Bank.Data, "ReadData"))
 	}
 	return fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
 }

@@ -21,7 +21,7 @@ func TestProgramReplaysItsOwnRun(t *testing.T) {
 	}
 
 	own := log
-	own.As, own.Records, own.Digests = "bob", bob.Data, true
+	own.As, own.ReadData, own.Digests = "bob", bob.Data.Read, true
 	report, err := riskprop.Audit(t.Context(), own)
 	if err != nil || report.Sessions[0].Bank.Records == 0 {
 		t.Fatalf("bob's side: %+v, %v", report, err)
@@ -35,7 +35,7 @@ func TestProgramReplaysItsOwnRun(t *testing.T) {
 
 	edited := bob.Data.(riskprop.Records)
 	edited.Accounts = []riskprop.Account{{ID: "x", Score: 0.5}}
-	own.Records = edited
+	own.ReadData = edited.Read
 	report, err = riskprop.Audit(t.Context(), own)
 	if !errors.Is(err, riskprop.ErrRefuted) || !report.Sessions[0].Bank.OtherData {
 		t.Errorf("with edited data: %+v, %v", report, err)
@@ -46,11 +46,11 @@ func TestProgramReplaysItsOwnRun(t *testing.T) {
 	s.run("next") // on the same connections
 
 	for field, change := range map[string]func(*riskprop.AuditOptions){
-		"Records": func(o *riskprop.AuditOptions) { o.As = "bob" },
-		"As":      func(o *riskprop.AuditOptions) { o.Records = bob.Data },
-		"Data":    func(o *riskprop.AuditOptions) { o.As, o.Records, o.Data = "bob", bob.Data, s.dir },
-		"Config":  func(o *riskprop.AuditOptions) { o.Config = s.path("config.yaml") },
-		"Conn":    func(o *riskprop.AuditOptions) { o.Conn = nil },
+		"ReadData": func(o *riskprop.AuditOptions) { o.As = "bob" },
+		"As":       func(o *riskprop.AuditOptions) { o.ReadData = bob.Data.Read },
+		"Data":     func(o *riskprop.AuditOptions) { o.As, o.ReadData, o.Data = "bob", bob.Data.Read, s.dir },
+		"Config":   func(o *riskprop.AuditOptions) { o.Config = s.path("config.yaml") },
+		"Conn":     func(o *riskprop.AuditOptions) { o.Conn = nil },
 	} {
 		wrong := log
 		change(&wrong)
