@@ -91,7 +91,7 @@ func (w *monthWork) finishLocalReport(ctx context.Context, state string, err err
 		w.local.Update(reason, w.dropLedger)
 	}
 	w.local.SetReason(reason)
-	if page := w.files().LocalPage(w.month); page != "" {
+	if page := w.files().LocalPage(w.month); page != "" && !w.files().HasScores(w.session) {
 		w.Hooks.Notify(Info, "%s has no joint result. Its local report is %s", w.month, page)
 	}
 }

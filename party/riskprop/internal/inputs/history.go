@@ -61,7 +61,8 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month, needed .
 			err = lockBackoff(ctx)
 		}
 		if err != nil && next.Kind == step.Usable {
-			return "", err
+			return "", fmt.Errorf("%w; without one, move that folder away, "+
+				"after which the report of %s may be impossible to rebuild or audit", err, month)
 		}
 		b.unprepared[month] = err
 	}

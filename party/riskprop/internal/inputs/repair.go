@@ -38,10 +38,14 @@ func (b *Builder) Repair(ctx context.Context, month store.Month, needed ...strin
 		return fmt.Errorf("%w: restore them from a backup, since rebuilding them failed: %w", damage, err)
 	}
 	if store.CheckData(b.Folders.Dir(month), needed...) != nil {
-		return fmt.Errorf("%w, and %s cannot reproduce them: restore them from a backup, "+
-			"or move the damaged folder away to have the month prepared again", damage, b.Exports.dir(month))
+		return fmt.Errorf("%w, which cannot be rebuilt safely from %s: restore them from a backup",
+			damage, b.Exports.dir(month))
 	}
-	b.Notifier.WarnOnce("%v; rebuilt them from the export", damage)
+	repaired := "rebuilt them"
+	if b.Folders.DryRun {
+		repaired = "this dry run uses copies rebuilt"
+	}
+	b.Notifier.WarnOnce("%v; %s from the export", damage, repaired)
 	return nil
 }
 

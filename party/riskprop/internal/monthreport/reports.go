@@ -81,6 +81,10 @@ func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 	return store.Digest(text)
 }
 
+// recoveryAdvice follows the error for a run whose results cannot be read.
+const recoveryAdvice = "(run riskprop report for details; to recover its results from the log, " +
+	"delete its " + config.ScoresFile + " and run it again)"
+
 // refresh rebuilds the report and the cases of a finished month, if their inputs have changed or
 // they are lost.
 func (w *Writer) refresh(month store.Month) error {
@@ -105,7 +109,7 @@ func (w *Writer) refresh(month store.Month) error {
 	w.Notifier.Notify(client.Activity, "reading the run of %s", month)
 	result, err := analysis.ReadWith(w.Folders.Cache(dir), dir, run.Dir)
 	if err != nil {
-		return w.Notifier.Redact(err, "cannot read the run (run riskprop report for details)")
+		return w.Notifier.Redact(err, "cannot read the run "+recoveryAdvice)
 	}
 	w.Notifier.Notify(client.Activity, "writing the report of %s", month)
 	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
@@ -139,7 +143,7 @@ func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) 
 	case errors.Is(err, analysis.ErrOtherAccounts):
 		hooks.Notify(client.Warning, "skipping the comparison with %s, which has different accounts", previous)
 	case err != nil: // do not wrap err, which may contain account IDs
-		return fmt.Errorf("cannot read the previous run in %s (run riskprop report for details)", previous)
+		return fmt.Errorf("cannot read the previous run in %s %s", previous, recoveryAdvice)
 	}
 	return nil
 }

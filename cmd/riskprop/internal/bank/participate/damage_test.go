@@ -156,6 +156,32 @@ func TestDamagedFilesOfASession(t *testing.T) {
 		l.wantFile(cases, whole)
 	})
 
+	l.step("unreadable results of the previous month", func(t *testing.T, l *league) {
+		run := l.truncate(results + "run.json")
+		l.remove("alice/scores/run-2025-02/scores.csv")
+		c := l.start("alice", "2025-02")
+		c.ends(cli.StatusFailed, "failed")
+		if !strings.Contains(c.stderr, "delete its scores.csv") || strings.Contains(c.stderr, "no joint result") {
+			t.Errorf("want the remedy, and no claim that February has no scores: %s", c.stderr)
+		}
+		l.remove(results + "scores.csv")
+		l.runTogether("2025-01", "alice")
+		l.runTogether("2025-02", "alice")
+		if got := l.read(results + "run.json"); !json.Valid([]byte(got)) {
+			t.Errorf("run.json has %d bytes, and had %d", len(got), len(run))
+		}
+	})
+
+	l.step("a finished month that cannot be repaired", func(t *testing.T, l *league) {
+		whole := l.truncate(february + "accounts.csv")
+		c := l.start("alice", "2025-02")
+		c.ends(cli.StatusOK, "done")
+		if !strings.Contains(c.stderr, "accounts.csv") || strings.Contains(c.stderr, "move") {
+			t.Errorf("want a warning that does not suggest giving up the folder: %s", c.stderr)
+		}
+		l.write(february+"accounts.csv", whole)
+	})
+
 	l.step("a repeat without the export", func(t *testing.T, l *league) {
 		l.remove("alice/exports/2025-02")
 		whole := l.truncate(february + "transactions.csv")
