@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
+	"riskprop/bus/archive"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/audit"
@@ -172,9 +173,13 @@ func (s *commandState) keepHeads(ctx context.Context, name string) error {
 		return err
 	}
 	log := stored[name]
-	saved, _ := s.party.HasHeads(name)        // false on error
-	if saved && log.Stream(name).Name == "" { // resume an interrupted deletion, which removes the common stream first
-		return nil
+	// Resume an interrupted deletion, which removes the common stream first, if its heads are intact.
+	if saved, _ := s.party.HasHeads(name); saved && log.Stream(name).Name == "" {
+		heads, err := archive.Open(s.party.HeadsFile(name), nil)
+		if err != nil {
+			return err
+		}
+		return heads.Close()
 	}
 	if log.Err != nil || log.Members == nil {
 		return log.Err

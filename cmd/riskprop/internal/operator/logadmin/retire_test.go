@@ -40,7 +40,7 @@ func TestRetireKeepsALogWithUnsavedHeads(t *testing.T) {
 	retire(cli.StatusOK, forced, "--force")
 	p.must(os.Remove(archive))
 	retire(cli.StatusOK, p.log)
-	_, err := os.Stat(operator.HeadsFile(p.log))
+	heads, err := os.ReadFile(operator.HeadsFile(p.log))
 	p.must(err)
 
 	// A missing common stream is either lost, or was deleted after the heads were saved.
@@ -51,5 +51,7 @@ func TestRetireKeepsALogWithUnsavedHeads(t *testing.T) {
 	})
 	retire(cli.StatusFailed, incomplete)
 	p.write(operator.HeadsFile(incomplete), "")
+	retire(cli.StatusFailed, incomplete)
+	p.write(operator.HeadsFile(incomplete), string(heads))
 	retire(cli.StatusOK, incomplete)
 }
