@@ -20,7 +20,8 @@ import (
 func FolderWarnings(dir string) []string {
 	warnings := IgnoredFiles(dir)
 	if err := store.CheckData(dir, store.DataFiles...); err != nil {
-		return append(warnings, err.Error()+", so results may be incomplete: restore them from a backup")
+		return append(warnings, err.Error()+", so results may be incomplete: "+
+			"run riskprop monthly with that --month to rebuild them, or restore them from a backup")
 	}
 	path := filepath.Join(dir, TransactionsFile)
 	written := readWrittenTotals(dir)

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
@@ -92,7 +93,8 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 		w.Hooks.Notify(Info, "%s continues without %s. Payments with an absent bank are treated as payments with an "+
 			"outside bank.", next.Session, human.List(absent))
 	}
-	err = w.builder.Repair(ctx, w.month, config.AccountsFile, config.TransactionsFile, config.MarginFile)
+	err = w.builder.Repair(ctx, w.inputs.Training(), w.late, config.AccountsFile, config.TransactionsFile,
+		config.MarginFile)
 	if err != nil {
 		return err
 	}
@@ -162,6 +164,7 @@ func (w *monthWork) recordResults(session string) error {
 	}
 	record.Session = session
 	record.Labels = w.reports.InputsDigest(w.month, w.attempt.outcomes)
+	w.files().RecordResults(&record, config.ScoresFile, analysis.RunFile, analysis.ReportFile, analysis.CasesFile)
 	return store.WriteRecord(w.dir, record)
 }
 

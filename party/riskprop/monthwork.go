@@ -146,7 +146,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		w.warnIfFrozen(ctx, s, next)
 		w.updateLocalReport(next)
 		if next.Kind == step.Done && !w.DryRun {
-			if err := w.builder.Repair(ctx, w.month, store.PreparedFiles...); err != nil {
+			if err := w.builder.Repair(ctx, w.inputs.Training(), w.late, store.DataFiles...); err != nil {
 				w.Hooks.Notify(Warning, "%v", err) // not fatal, since the results are intact
 			}
 		}

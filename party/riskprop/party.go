@@ -165,7 +165,8 @@ func (p *Paused) Error() string {
 	if session, waiting := strings.CutPrefix(p.Where, waitPrefix); waiting {
 		where = "while waiting for " + session
 	}
-	return fmt.Sprintf("interrupted %s (%v); run the same command to resume", where, p.Cause)
+	cause := strings.ReplaceAll(fmt.Sprint(p.Cause), "\n", "; ") // joined errors span several lines
+	return fmt.Sprintf("interrupted %s (%s); run the same command to resume", where, cause)
 }
 
 func (p *Paused) Unwrap() error { return p.Cause }

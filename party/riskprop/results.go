@@ -68,7 +68,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 		files = slices.DeleteFunc(files, func(f disk.File) bool {
 			return slices.Contains(analysis.ReportPaths(r.session.ID), f.Path)
 		})
-		return files, fmt.Errorf("no report was written: %w. Correct or remove it", err)
+		return files, fmt.Errorf("no report was written: %w", err)
 	}
 	return files, nil
 }
@@ -87,7 +87,8 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	name := filepath.Base(config.LabelsOf(string(dir)).Path)
 	switch {
 	case err != nil:
-		return ledger.Labels{}, fmt.Errorf("cannot read %s in %s (run riskprop check for details)", name, dir)
+		return ledger.Labels{}, fmt.Errorf("cannot read %s in %s (run riskprop check for details). "+
+			"Correct or remove it", name, dir)
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s has unknown labels or questionable lines: run riskprop check to list them", name)
 	case labels.ByID != nil:

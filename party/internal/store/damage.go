@@ -55,10 +55,26 @@ func isShorter(path string, size int64) bool {
 	return info.Size() < size
 }
 
-// HasContent reports whether each of the named files in dir exists and is not empty.
-func HasContent(dir string, names ...string) bool {
+// HasScores reports whether the scores of r's session are on disk. Truncated files count as lost.
+func (b Bank) HasScores(r step.Record) bool { return b.HasResults(r, scoresFile, runFile) }
+
+// HasResults reports whether each of the named result files of r's session exists, and is neither
+// empty nor shorter than r records.
+func (b Bank) HasResults(r step.Record, names ...string) bool {
 	return !slices.ContainsFunc(names, func(name string) bool {
-		info, err := os.Stat(filepath.Join(dir, name))
-		return err != nil || info.Size() == 0
+		info, err := os.Stat(filepath.Join(b.RunDir(r.Session), name))
+		return err != nil || info.Size() < max(1, r.Results[name])
 	})
+}
+
+// RecordResults stores the sizes of the named result files of r's session in r.
+func (b Bank) RecordResults(r *step.Record, names ...string) {
+	if r.Results == nil {
+		r.Results = make(map[string]int64)
+	}
+	for _, name := range names {
+		if info, err := os.Stat(filepath.Join(b.RunDir(r.Session), name)); err == nil {
+			r.Results[name] = info.Size()
+		}
+	}
 }

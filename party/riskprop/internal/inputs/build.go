@@ -51,8 +51,11 @@ func (b *Builder) Close() {
 // to months.
 func (b *Builder) Build(ctx context.Context, next step.Step, training Training, late bool) error {
 	clear(b.unprepared)
-	s := &scorer{Options: b.Options, training: training, late: late, earlierFolder: b.earlierFolder}
-	return b.build(ctx, b.Month, next, s)
+	return b.build(ctx, b.Month, next, b.newScorer(training, late))
+}
+
+func (b *Builder) newScorer(training Training, late bool) *scorer {
+	return &scorer{Options: b.Options, training: training, late: late, earlierFolder: b.earlierFolder}
 }
 
 // build writes month's data to a temporary folder and then moves it into place, so that readers

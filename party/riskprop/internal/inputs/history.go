@@ -50,7 +50,7 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month, needed .
 		err = b.Folders.WithLock(month, func() error {
 			next, err := b.earlierStep(month) // recheck: another invocation may have just begun a session
 			if next.Kind == step.Usable && err == nil {
-				return b.Repair(ctx, month, needed...)
+				return b.repair(ctx, month, nil, needed)
 			}
 			if err != nil || next.Kind != step.Prepare {
 				return err

@@ -11,6 +11,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
+	"riskprop/party/riskprop/internal/notify"
 )
 
 // describeFiles returns the value of step.Record.Written for the data in dir.
@@ -25,16 +26,22 @@ func describeFiles(dir string) map[string]step.File {
 	return files
 }
 
-// Repair makes sure that the needed files of month's data are intact. If one is not, Repair
-// converts the original export again, and restores each damaged file that comes out as it was
-// first written. It is therefore safe for data that a session has used. The caller must hold the
-// month's lock.
-func (b *Builder) Repair(ctx context.Context, month store.Month, needed ...string) error {
+// Repair makes sure that the needed files of the month's data are intact. If one is not, Repair
+// builds the data again from the original export, as [Builder.Build] does, and restores each damaged
+// file that comes out as it was first written. It is therefore safe for data that a session has
+// used. The caller must hold the month's lock.
+func (b *Builder) Repair(ctx context.Context, training Training, late bool, needed ...string) error {
+	return b.repair(ctx, b.Month, b.newScorer(training, late), needed)
+}
+
+// repair is like Repair for any month. s is nil for an earlier month, whose initial scores cannot be
+// reproduced.
+func (b *Builder) repair(ctx context.Context, month store.Month, s *scorer, needed []string) error {
 	damage := store.CheckData(b.Folders.Dir(month), needed...)
 	if damage == nil {
 		return nil
 	}
-	if err := b.restoreFiles(ctx, month); err != nil {
+	if err := b.restoreFiles(ctx, month, s); err != nil {
 		return fmt.Errorf("%w: restore them from a backup, since rebuilding them failed: %w", damage, err)
 	}
 	if store.CheckData(b.Folders.Dir(month), needed...) != nil {
@@ -51,7 +58,7 @@ func (b *Builder) Repair(ctx context.Context, month store.Month, needed ...strin
 
 // restoreFiles restores the damaged files of month that its export reproduces. A dry run restores
 // them in a temporary copy of the month's folder.
-func (b *Builder) restoreFiles(ctx context.Context, month store.Month) error {
+func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer) error {
 	dir := b.Folders.Dir(month)
 	record, err := b.Folders.Record(month)
 	if _, same := b.Exports.contentDigest(month, dir, record); err != nil || !same {
@@ -66,6 +73,11 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month) error {
 		return err
 	}
 	fresh := filepath.Join(stage, b.Config.Name)
+	if s != nil && store.CheckData(dir, config.AccountsFile, config.ReasonsFile, store.UnscaledFile) != nil {
+		if err := s.score(ctx, fresh, new(step.Record)); err != nil {
+			return cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails))
+		}
+	}
 	var files []disk.File
 	for _, name := range store.DataFiles {
 		if store.CheckData(dir, name) == nil {

@@ -4,6 +4,7 @@
 package monthreport
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/datadir"
@@ -37,7 +39,7 @@ func (w *Writer) Finish(month store.Month, current string) error {
 		return err
 	}
 	for _, session := range w.Config.Store().KeptSessions(month) {
-		if dir := w.Config.Store().RunDir(session); w.Config.Store().HasScores(session) {
+		if dir := w.Config.Store().RunDir(session); store.Exists(filepath.Join(dir, config.ScoresFile)) {
 			if err := analysis.Supersede(dir, current); err != nil {
 				w.Notifier.Notify(client.Warning, "cannot mark %s as superseded: %v", dir, err)
 			}
@@ -81,9 +83,25 @@ func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 	return store.Digest(text)
 }
 
-// recoveryAdvice follows the error for a run whose results cannot be read.
-const recoveryAdvice = "(run riskprop report for details; to recover its results from the log, " +
-	"delete its " + config.ScoresFile + " and run it again)"
+// recoveryAdvice returns the remedy for a run of month whose results cannot be read. The month is
+// empty if it is unknown.
+func recoveryAdvice(month store.Month) string {
+	advice := "to recover the results of that run from the log, delete its " + config.ScoresFile + " and run it again"
+	if month == "" {
+		return advice
+	}
+	return fmt.Sprintf("%s (with riskprop monthly, pass --month %s)", advice, month)
+}
+
+// hasReport reports whether the report and the cases of record's session are whole.
+func (w *Writer) hasReport(record step.Record) bool {
+	page, _ := os.ReadFile(filepath.Join(w.Config.Store().RunDir(record.Session), analysis.ReportFile))
+	if int64(len(page)) != record.Results[analysis.ReportFile] {
+		record.Results = nil // "riskprop report" may have replaced both files with shorter ones
+	}
+	complete := bytes.HasSuffix(bytes.TrimSpace(page), []byte("</html>"))
+	return complete && w.Config.Store().HasResults(record, analysis.CasesFile)
+}
 
 // refresh rebuilds the report and the cases of a finished month, if their inputs have changed or
 // they are lost.
@@ -97,7 +115,7 @@ func (w *Writer) refresh(month store.Month) error {
 	run := disk.Output{Dir: w.Config.Store().RunDir(record.Session), Private: true}
 	inputs := w.InputsDigest(month, outcomes)
 	current := record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts
-	if current && store.HasContent(run.Dir, analysis.ReportFile, analysis.CasesFile) {
+	if current && w.hasReport(record) {
 		return nil
 	}
 	if err := w.Folders.PointToLabels(dir, &record); err != nil {
@@ -109,7 +127,7 @@ func (w *Writer) refresh(month store.Month) error {
 	w.Notifier.Notify(client.Activity, "reading the run of %s", month)
 	result, err := analysis.ReadWith(w.Folders.Cache(dir), dir, run.Dir)
 	if err != nil {
-		return w.Notifier.Redact(err, "cannot read the run "+recoveryAdvice)
+		return w.Notifier.Redact(err, "cannot read the run (run riskprop report for details): "+recoveryAdvice(month))
 	}
 	w.Notifier.Notify(client.Activity, "writing the report of %s", month)
 	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
@@ -128,6 +146,7 @@ func (w *Writer) refresh(month store.Month) error {
 	w.Notifier.Notify(client.Info, "Rebuilt %s with the latest outcomes. %s",
 		run.Path(analysis.ReportFile), result.Summary())
 	record.Labels = inputs
+	w.Config.Store().RecordResults(&record, analysis.ReportFile, analysis.CasesFile)
 	return store.WriteRecord(dir, record)
 }
 
@@ -143,7 +162,8 @@ func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) 
 	case errors.Is(err, analysis.ErrOtherAccounts):
 		hooks.Notify(client.Warning, "skipping the comparison with %s, which has different accounts", previous)
 	case err != nil: // do not wrap err, which may contain account IDs
-		return fmt.Errorf("cannot read the previous run in %s %s", previous, recoveryAdvice)
+		return fmt.Errorf("cannot read the previous run in %s (run riskprop report for details): %s",
+			previous, recoveryAdvice(store.MonthOf(filepath.Base(previous), "")))
 	}
 	return nil
 }
@@ -157,8 +177,8 @@ func warnOfLostRuns(result *analysis.Result, scores, previous string, hooks clie
 	for _, run := range runs {
 		lost := run.Missing() && !run.Written().IsZero()
 		if month := run.Month(); lost && month != "" && from <= month && month < to {
-			hooks.Notify(client.Warning, "skipping the comparison with %s, which has no %s: "+
-				"run %s again to recover it from the log", run.Dir, analysis.RunFile, month)
+			hooks.Notify(client.Warning, "skipping the comparison with %s, which has no %s: %s",
+				run.Dir, analysis.RunFile, recoveryAdvice(month))
 		}
 	}
 }

@@ -81,12 +81,10 @@ func TestDamagedFilesOfASession(t *testing.T) {
 	l.step("during the session", func(t *testing.T, l *league) {
 		others := l.startAll("2025-01", "bob", "charlie")
 		l.runWith("2025-01", inKeygen, func(stop func()) { stop() })
-		accounts := l.truncate(january + "accounts.csv") // the export does not have the model's scores
+		accounts := l.truncate(january + "accounts.csv") // the model must score the export again
 		transactions := l.truncate(january + "transactions.csv")
-		l.start("alice", "2025-01").ends(cli.StatusFailed, "failed")
-		l.wantSent("2025-01")
-		l.write(january+"accounts.csv", accounts)
 		l.finish("run-2025-01", append(others, l.start("alice", "2025-01"))...)
+		l.wantFile(january+"accounts.csv", accounts)
 		l.wantFile(january+"transactions.csv", transactions)
 	})
 
@@ -100,6 +98,12 @@ func TestDamagedFilesOfASession(t *testing.T) {
 			if l.read(results+file) == "" {
 				t.Errorf("%s is still empty", file)
 			}
+			head, _, _ := strings.Cut(l.read(results+file), "\n")
+			l.write(results+file, head+"\n")
+			l.runTogether("2025-01", "alice")
+			if l.read(results+file) == head+"\n" {
+				t.Errorf("%s still has only its first line", file)
+			}
 		}
 		l.remove(results + "cases.csv")
 		l.runTogether("2025-01", "alice")
@@ -107,6 +111,24 @@ func TestDamagedFilesOfASession(t *testing.T) {
 		l.wantFile(results+"cases.csv", cases)
 		l.wantFile(results+"alerts.json", alerts)
 		l.wantFile(results+"notes.txt", "mine")
+
+		l.write(results+"cases.csv", cases+"a remark\n")
+		l.runTogether("2025-01", "alice")
+		l.wantFile(results+"cases.csv", cases+"a remark\n")
+	})
+
+	l.step("a shorter report on purpose", func(t *testing.T, l *league) {
+		l.remove(results + "cases.csv")
+		l.runTogether("2025-01", "alice")
+		cases := l.read(results + "cases.csv")
+		l.mustRunAs("alice", "report", "--month=2025-01", "--alerts=1", "--top=1")
+		short := l.read(results + "cases.csv")
+		if len(short) >= len(cases) {
+			t.Fatalf("cases.csv has %d bytes, and had %d", len(short), len(cases))
+		}
+		l.runTogether("2025-01", "alice")
+		l.wantFile(results+"cases.csv", short)
+		l.remove(results + "cases.csv")
 	})
 
 	l.step("a finished month", func(t *testing.T, l *league) {
@@ -143,10 +165,15 @@ func TestDamagedFilesOfASession(t *testing.T) {
 			}
 		}
 		whole := l.read(cases)
-		l.move(february+"reasons.csv", "lost")
+		reasons := l.read(february + "reasons.csv")
+		l.remove(february + "reasons.csv")
 		l.remove(cases)
+		l.move("alice/exports", "alice/away")
 		wantWarning("reasons.csv", true)
-		l.move("lost", february+"reasons.csv")
+		l.move("alice/away", "alice/exports")
+		wantWarning("reasons.csv", true)
+		l.wantFile(february+"reasons.csv", reasons)
+		wantWarning("reasons.csv", false)
 
 		l.remove(results + "run.json")
 		l.remove(cases)
@@ -161,10 +188,9 @@ func TestDamagedFilesOfASession(t *testing.T) {
 		l.remove("alice/scores/run-2025-02/scores.csv")
 		c := l.start("alice", "2025-02")
 		c.ends(cli.StatusFailed, "failed")
-		if !strings.Contains(c.stderr, "delete its scores.csv") || strings.Contains(c.stderr, "no joint result") {
+		if !strings.Contains(c.stderr, "--month 2025-01") || strings.Contains(c.stderr, "no joint result") {
 			t.Errorf("want the remedy, and no claim that February has no scores: %s", c.stderr)
 		}
-		l.remove(results + "scores.csv")
 		l.runTogether("2025-01", "alice")
 		l.runTogether("2025-02", "alice")
 		if got := l.read(results + "run.json"); !json.Valid([]byte(got)) {
@@ -174,8 +200,10 @@ func TestDamagedFilesOfASession(t *testing.T) {
 
 	l.step("a finished month that cannot be repaired", func(t *testing.T, l *league) {
 		whole := l.truncate(february + "accounts.csv")
+		l.edit("alice/config.yaml", "learn: true", "learn: false") // the initial scores now come out differently
 		c := l.start("alice", "2025-02")
 		c.ends(cli.StatusOK, "done")
+		l.edit("alice/config.yaml", "learn: false", "learn: true")
 		if !strings.Contains(c.stderr, "accounts.csv") || strings.Contains(c.stderr, "move") {
 			t.Errorf("want a warning that does not suggest giving up the folder: %s", c.stderr)
 		}
