@@ -85,7 +85,12 @@ func (s natsSettings) loginKind() []string {
 }
 
 // addsToken reports whether s has a token that accompanies another login.
-func (s natsSettings) addsToken() bool {
+func (p *Party) addsToken(s natsSettings) bool {
+	if user := p.urlUser(s); user != nil {
+		_, hasPassword := user.Password()
+		// A login in a variable replaces the context's, including its token.
+		return hasPassword && s.has("token") && s["token"].inContext == s["url"].inContext
+	}
 	kind := s.loginKind()
 	return s.has("token") && !slices.Equal(kind, []string{"token"}) && !slices.Equal(kind, []string{"user"})
 }
@@ -93,6 +98,16 @@ func (s natsSettings) addsToken() bool {
 // environmentLogin returns the login that the nats CLI would use.
 func (p *Party) environmentLogin() (ServerLogin, error) {
 	s, _ := p.natsSettings() // IgnoredSettings reports this error as a warning
+	login, err := p.mainLogin(s)
+	if err != nil || !p.addsToken(s) {
+		return login, err
+	}
+	token, err := s.login("token")
+	return login.withToken(token), err
+}
+
+// mainLogin returns the login in s that takes precedence, without any accompanying token.
+func (p *Party) mainLogin(s natsSettings) (ServerLogin, error) {
 	if user := p.urlUser(s); user != nil {
 		if password, isSet := user.Password(); isSet {
 			return literalLogin(s["url"].source, user.Username(), password), nil
@@ -106,11 +121,7 @@ func (p *Party) environmentLogin() (ServerLogin, error) {
 		if s[kind[0]].inContext {
 			login.Source = "NATS_CONTEXT"
 		}
-		if err != nil || !s.addsToken() {
-			return login, err
-		}
-		token, err := s.login("token")
-		return login.withToken(token), err
+		return login, err
 	case s.has("password"):
 		return ServerLogin{}, fmt.Errorf("%s is set without NATS_USER: set both, or NATS_TOKEN for a token",
 			s["password"].source)
@@ -223,7 +234,8 @@ func (p *Party) whyIgnored(s natsSettings, key string) string {
 		overridden = true
 	case !p.SharedAccount:
 		return "a login from the environment applies only in a shared account"
-	case p.urlUser(s) != nil, !slices.Contains(s.loginKind(), key) && !(key == "token" && s.addsToken()):
+	case key == "token" && p.addsToken(s):
+	case p.urlUser(s) != nil, !slices.Contains(s.loginKind(), key):
 		return "this login is incomplete, or another one in the environment takes precedence"
 	}
 	if overridden {

@@ -17,7 +17,7 @@ func TestEnvironment(t *testing.T) {
 	for name, c := range map[string]struct {
 		party              Party
 		variables, context string
-		login, ignored     string // expected "user:secret"; setting or file that the warnings must name
+		login, ignored     string // expected "user:secret+token"; setting or file that the warnings must name
 	}{
 		"context":            {shared, "", `"url": "nats.example.com", "token": "s3"`, ":s3", ""},
 		"login in its URL":   {shared, "", `"url": "u:s3@nats.example.com"`, "u:s3", ""},
@@ -32,7 +32,10 @@ func TestEnvironment(t *testing.T) {
 		"password alone":     {shared, "NATS_USER=v", `"user": "u", "password": "s3"`, "v:s3", ""},
 		"own account":        {own, "NATS_TOKEN=s3", "", "", "NATS_TOKEN"},
 		"two logins":         {shared, "NATS_USER=u NATS_PASSWORD=s3 NATS_NKEY=s3", "", "u:s3", "NATS_NKEY"},
-		"login and token":    {shared, "NATS_USER=u NATS_PASSWORD=s3 NATS_TOKEN=t", "", "u:s3", ""},
+		"login and token":    {shared, "NATS_USER=u NATS_PASSWORD=s3 NATS_TOKEN=t", "", "u:s3+t", ""},
+		"URL and token":      {shared, "NATS_URL=u:s3@nats.example.com NATS_TOKEN=t", "", "u:s3+t", ""},
+		"URL beats context":  {shared, "NATS_URL=u:s3@nats.example.com", `"token": "t"`, "u:s3", "token"},
+		"token in the URL":   {shared, "NATS_URL=s3@nats.example.com NATS_TOKEN=t", "", ":s3", "NATS_TOKEN"},
 		"two tokens":         {shared, "NATS_USER=s3 NATS_TOKEN=t", "", ":s3", "NATS_TOKEN"},
 		"other URL":          {shared, "NATS_URL=s3@other.example.com", "", "", "NATS_URL"},
 		"other CA":           {shared, "NATS_CA=missing.pem", "", "", "NATS_CA"},
@@ -59,6 +62,10 @@ func TestEnvironment(t *testing.T) {
 			if login.Secret != nil {
 				secret, _ := login.Secret()
 				got = login.User + ":" + secret
+			}
+			if login.Token != nil {
+				token, _ := login.Token()
+				got += "+" + token
 			}
 			if err != nil || got != c.login {
 				t.Errorf("login %q, %v; want %q", got, err, c.login)
