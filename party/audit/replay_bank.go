@@ -295,20 +295,18 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 				s.ID, b.config.Data)
 		}
 	}
-	readData := b.readData
-	if readData == nil {
-		if b.folder == "" {
-			return nil, fmt.Errorf("the configuration of %s names no data: pass --data (in Go, Data or ReadData)",
-				b.name)
-		}
-		input, err := config.ReadBank(b.folder)
-		if err != nil {
-			return nil, err
-		}
-		readData = input.Read
-	}
 	rules.Absent = b.absent
-	l, err := readData(rules.Compacted(), b.name, s.Roster.Names())
+	if b.readData != nil { // its errors need not mean that the data are invalid
+		return b.readData(rules.Compacted(), b.name, s.Roster.Names())
+	}
+	if b.folder == "" {
+		return nil, fmt.Errorf("the configuration of %s names no data: pass --data (in Go, Data or ReadData)", b.name)
+	}
+	input, err := config.ReadBank(b.folder)
+	if err != nil {
+		return nil, err
+	}
+	l, err := input.Read(rules.Compacted(), b.name, s.Roster.Names())
 	if err != nil {
 		return nil, fmt.Errorf("these data are invalid, so the session cannot have used them: %w", err)
 	}

@@ -40,6 +40,11 @@ func TestProgramReplaysItsOwnRun(t *testing.T) {
 	if !errors.Is(err, riskprop.ErrRefuted) || !report.Sessions[0].Bank.OtherData {
 		t.Errorf("with edited data: %+v, %v", report, err)
 	}
+	own.ReadData = riskprop.Dir(s.path("missing")).Read
+	_, err = riskprop.Audit(t.Context(), own)
+	if err == nil || errors.Is(err, riskprop.ErrRefuted) || strings.Contains(err.Error(), "invalid") {
+		t.Errorf("with unreadable data: got %v, want no judgement of the data", err)
+	}
 	if bob.Config.Log != before.Log || bob.Config.State != before.State || bob.Conn.NumSubscriptions() > 1 {
 		t.Errorf("the audits left %+v and %d subscriptions", bob.Config, bob.Conn.NumSubscriptions())
 	}
