@@ -26,8 +26,8 @@ func MayForward(nc *Conn) bool {
 }
 
 // leafAdvice is the remedy for a log that does not respond through a leaf node.
-const leafAdvice = "behind a leaf node, check its link to the hub, and the hub's version and max_payload " +
-	"(docs/nats.md#leaf-nodes)"
+const leafAdvice = "behind a leaf node, check its link and its mapping to the hub, and the hub's version and " +
+	"max_payload (docs/nats.md#leaf-nodes)"
 
 // silenceAdvice returns the remedy for a log that does not respond.
 func (l *Log) silenceAdvice() string {

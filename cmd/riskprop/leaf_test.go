@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,11 +23,13 @@ import (
 type leafSite struct {
 	*terminal
 	hubPort, linkPort, leafPort string
+	leaf                        *exec.Cmd
 }
 
 func newLeafSite(t *testing.T) *leafSite {
 	port := clitest.FreePorts(t, 3)
-	s := &leafSite{newTerminal(t), strconv.Itoa(port), strconv.Itoa(port + 1), strconv.Itoa(port + 2)}
+	s := &leafSite{terminal: newTerminal(t),
+		hubPort: strconv.Itoa(port), linkPort: strconv.Itoa(port + 1), leafPort: strconv.Itoa(port + 2)}
 	copyProjectFolder(t, s.dir, "exampledata")
 	s.script(`for bank in alice bob charlie; do riskprop init $bank; done
 		riskprop init auditor --role auditor
@@ -63,9 +66,14 @@ func (s *leafSite) nkey(name string) string {
 // the hub belongs to account.
 func (s *leafSite) serve(hub, leaf, account string) {
 	s.write("hub.conf", strings.Replace(s.fromManual("## Leaf nodes", 0), "RISKPROP-alice", account, 1))
-	s.write("leaf.conf", s.fromManual("## Leaf nodes", 1))
 	s.start(hub + " -c hub.conf -l hub.log")
-	s.start(leaf + " -c leaf.conf -l leaf.log")
+	s.startLeaf(leaf)
+}
+
+func (s *leafSite) startLeaf(binary string, replacements ...string) {
+	s.write("leaf.conf", strings.NewReplacer(replacements...).Replace(s.fromManual("## Leaf nodes", 1)))
+	s.write("leaf.log", "")
+	s.leaf = s.start(binary + " -c leaf.conf -l leaf.log")
 	s.script("until grep -qs 'JetStream using domains' leaf.log; do sleep 0.1; done")
 }
 
@@ -127,6 +135,19 @@ func (s *leafSite) runInSharedAccount(hub, leaf string) {
 	s.checkAuditorPermissions()
 }
 
+// wantAdvice restarts the leaf with the given replacements in its configuration, and checks that
+// alice's command fails with a reference to a section of the manual.
+func (s *leafSite) wantAdvice(binary, command, section string, replacements ...string) {
+	s.Helper()
+	clitest.Check(s, s.leaf.Process.Kill())
+	_ = s.leaf.Wait() // reports the signal
+	s.startLeaf(binary, replacements...)
+	out, err := s.command("riskprop " + command + " -c alice").CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "docs/nats.md#"+section) {
+		s.Errorf("%s: got %v, want a failure that refers to %s:\n%s", command, err, section, out)
+	}
+}
+
 func (s *leafSite) checkAuditorPermissions() {
 	quiet := nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {})
 	nc, err := nats.Connect("tls://auditor:PASSWORD@127.0.0.1:"+s.hubPort,
@@ -157,7 +178,13 @@ func TestLeafNodeOfTheManual(t *testing.T) {
 	t.Parallel()
 	server := clitest.Build(t, clitest.StockServer)
 	newLeafSite(t).runWithSeparateAccounts(server, server)
-	newLeafSite(t).runInSharedAccount(server, server)
+	s := newLeafSite(t)
+	s.runInSharedAccount(server, server)
+
+	const mapping = `mappings: {"$JS.API.>": "$JS.hub.API.>"}`
+	s.wantAdvice(server, "party --session run.yaml", "leaf-nodes",
+		mapping, "jetstream: enabled", "accounts {", "jetstream {store_dir: branch, domain: branch}\naccounts {")
+	s.wantAdvice(server, "doctor", "subjects", "{nkey:", `{permissions: {publish: ["$JS.API.>", "$SYS.>"]}, nkey:`)
 }
 
 func TestOldServerAsLeafOrHub(t *testing.T) {

@@ -58,7 +58,7 @@ func openLog(
 	cfg.Auditor = cfg.Auditor || id.Role == config.Auditor
 	log, err := jet.New(ctx, connection, cfg)
 	if err == nil && p.SharedAccount && p.Invitation == nil && !cfg.Operator {
-		err = checkExists(ctx, log, p.Log)
+		err = checkExists(ctx, log, p.Log, jet.MayForward(connection))
 	}
 	if err == nil && !cfg.Auditor {
 		err = checkNotForeign(ctx, log)
@@ -71,8 +71,8 @@ func openLog(
 
 // checkExists returns an error if the servers report that log is missing, which they reveal only to
 // parties in the log's NATS account. Other failures are ignored, because the caller's later
-// requests are retried.
-func checkExists(ctx context.Context, log *jet.Log, name string) error {
+// requests are retried. leaf says whether the connected server may be a leaf node.
+func checkExists(ctx context.Context, log *jet.Log, name string, leaf bool) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	if exists, err := log.Answers(ctx, nil); exists || err != nil {
@@ -83,6 +83,9 @@ func checkExists(ctx context.Context, log *jet.Log, name string) error {
 	if jet.IsTrialName(name) {
 		remedy = "use the login that set up the trial or, if it was torn down, " +
 			"run riskprop demo --setup with a new folder"
+	}
+	if leaf { // a leaf node with JetStream answers by itself, unless it maps the request
+		remedy += "; behind a leaf node, check its mapping to the hub's domain (docs/nats.md#leaf-nodes)"
 	}
 	return fmt.Errorf("the servers have no log %s in this login's account: %s", name, remedy)
 }

@@ -127,7 +127,10 @@ func (l *watchedLog) waitForStall(ctx context.Context) error {
 // checkLine measures upload speed by sending a request as large as the largest record. The server
 // does not store it.
 func (c *checker) checkLine(ctx context.Context, l *watchedLog) {
-	const remedy = "check the network between this machine and the servers: sessions need 1 Mbit/s or more"
+	remedy := "check the network between this machine and the servers: sessions need 1 Mbit/s or more"
+	if jet.MayForward(l.connection) {
+		remedy += "; behind a leaf node they need 4 Mbit/s, and the hub's max_payload must admit such a part"
+	}
 	ctx, cancel := context.WithTimeout(ctx, 4*c.timeout)
 	defer cancel()
 	sent, took, err := l.TimeUpload(ctx, c.roster.Names()[0], schema.MaxRecord)

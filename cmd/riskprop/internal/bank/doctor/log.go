@@ -148,14 +148,30 @@ func (l *logCheck) checkAll(ctx context.Context) {
 	l.checkPeers()
 }
 
+// remedyFor returns the remedy for err, the failure of a request to the log. usual applies unless
+// the request was denied.
+func (l *logCheck) remedyFor(err error, usual string) string {
+	denied := errors.Is(err, jet.ErrDenied)
+	switch {
+	case denied && (l.party.SharedAccount || l.leaf): // server-config did not write these permissions
+		return "ask the server's administrator to allow that subject (docs/nats.md#subjects)"
+	case denied:
+		return l.reconfigureAdvice()
+	case l.leaf && !errors.Is(err, jet.ErrDamaged):
+		return usual + "; behind a leaf node, check its link and its mapping to the hub (docs/nats.md#leaf-nodes)"
+	}
+	return usual
+}
+
+func (c *checker) reconfigureAdvice() string {
+	return reconfigure + " from the current " + c.consortiumSource()
+}
+
 // checkAnswers reports whether every member's streams respond, by requesting a nonexistent record
 // from each.
 func (l *logCheck) checkAnswers(ctx context.Context) bool {
-	remedy := "check the log name in the configuration, " +
+	const remedy = "check the log name in the configuration, " +
 		"and ask the operator whether the servers are running and the log exists (riskprop log create)"
-	if l.leaf {
-		remedy += "; behind a leaf node, check its link to the hub (docs/nats.md#leaf-nodes)"
-	}
 	for _, name := range l.members {
 		head := client.NoteSlot(l.slot.Session, name)
 		part := head
@@ -172,7 +188,8 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 				if strings.Contains(cause, "the server is up, but") {
 					cause = "the server is up, but the stream is missing or unavailable"
 				}
-				l.fail("log", remedy, "the log %s does not respond (stream %s): %s", l.party.Log, streams[i], cause)
+				l.fail("log", l.remedyFor(err, remedy),
+					"the log %s does not respond (stream %s): %s", l.party.Log, streams[i], cause)
 				return false
 			}
 		}
@@ -210,14 +227,12 @@ func (l *logCheck) readHeads(ctx context.Context, awaitProbe bool) bool {
 	}
 	remedy := "ask the operator to check that the servers are up, and to run riskprop log create"
 	switch {
-	case errors.Is(err, jet.ErrDenied):
-		remedy = reconfigure
 	case errors.Is(err, jet.ErrDamaged):
 		remedy = findDamage
 	case awaitProbe:
 		remedy = "ask the operator to run riskprop doctor, and to keep riskprop log watch running"
 	}
-	l.fail("read", remedy, "cannot read the heads on the log: %v", err)
+	l.fail("read", l.remedyFor(err, remedy), "cannot read the heads on the log: %v", err)
 	return false
 }
 
@@ -297,8 +312,7 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 		err = l.log.Append(ctx, part.Subject(), []byte(schema.NoteProbe))
 	}
 	if err != nil {
-		l.report("publish", reconfigure+" from the current "+l.consortiumSource()+
-			", and to check that the disk is not full", err)
+		l.report("publish", l.remedyFor(err, l.reconfigureAdvice()+", and to check that the disk is not full"), err)
 		return false
 	}
 	l.ok("publish", "the log accepted the record %s", l.slot.Subject())

@@ -184,7 +184,7 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	connection, err := jet.Dial(ctx, []string{server}, credentials, c.logError)
 	switch _, explained := errors.AsType[*jet.Problem](err); {
 	case errors.Is(err, jet.ErrNotAdmitted) && !explained:
-		remedy := reconfigure + " from the current " + c.consortiumSource() + ", and to load it"
+		remedy := c.reconfigureAdvice() + ", and to load it"
 		if strings.HasPrefix(server, "wss:") {
 			remedy += " (wss:// needs accounts with the connection type WEBSOCKET)"
 		}
