@@ -38,9 +38,9 @@ func (l *Log) needsQuorum(subject string) bool {
 }
 
 // awaitQuorum waits, for up to Config.RetryFor, until the server that answers is part of a quorum.
-// It may switch servers. To test for a quorum, it resets the party's consumer to its current position,
-// which changes nothing but fails without a quorum. On servers older than 2.14 it calls currentInfo
-// instead.
+// It may switch servers. To test for a quorum, it resets the party's consumer to its current
+// position, which changes nothing but fails without a quorum. On servers older than 2.14 it calls
+// currentInfo instead.
 func (l *Log) awaitQuorum(ctx context.Context) error {
 	return l.persist(ctx, func(ctx context.Context) (err error) {
 		if l.usesPolling() {

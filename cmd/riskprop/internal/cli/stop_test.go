@@ -50,7 +50,8 @@ func TestInterruptedDemoLeavesNoFiles(t *testing.T) {
 			if status := cli.Run(t.Context(), args, stdout, &stderr); status != cli.StatusFailed {
 				t.Errorf("status %d", status)
 			}
-			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped: write to standard output: "+cause.Error()+"\n") {
+			want := "riskprop: error: stopped: write to standard output: " + cause.Error() + "\n"
+			if !strings.HasSuffix(stderr.String(), want) {
 				t.Error(stderr.String())
 			}
 			clitest.NothingLeft(t)
