@@ -83,6 +83,19 @@ func TestDamagedFilesOfASession(t *testing.T) {
 		l.runWith("2025-01", inKeygen, func(stop func()) { stop() })
 		accounts := l.truncate(january + "accounts.csv") // the model must score the export again
 		transactions := l.truncate(january + "transactions.csv")
+
+		// Scores that come out differently, as on another kind of processor, must not be used.
+		record := decoded[struct {
+			Written map[string]struct{ Hash string }
+		}](t, l.read(january+"monthly.json"))
+		hash := record.Written["accounts.csv"].Hash
+		l.edit(january+"monthly.json", hash, "another hash")
+		for range 2 {
+			l.start("alice", "2025-01").ends(cli.StatusFailed, "failed")
+			l.wantSent("2025-01")
+		}
+		l.edit(january+"monthly.json", "another hash", hash)
+
 		l.finish("run-2025-01", append(others, l.start("alice", "2025-01"))...)
 		l.wantFile(january+"accounts.csv", accounts)
 		l.wantFile(january+"transactions.csv", transactions)
