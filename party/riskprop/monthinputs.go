@@ -68,7 +68,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		s.Record.Visible = w.showsReports
 	}
 	s.Damaged = store.CheckData(w.folders.Dir(w.month), store.DataFiles...) != nil
-	s.Results = w.files().HasScores(w.record)
+	s.Results = w.files().HasWholeScores(w.record)
 	if w.DryRun {
 		s.Mode = step.DryRun
 	}

@@ -3,13 +3,10 @@ package riskprop
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"strings"
 
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/node"
 )
 
@@ -37,7 +34,7 @@ func (w *monthWork) updateLocalReport(next step.Step) {
 
 func (w *monthWork) hasJointResult() bool {
 	record, _ := w.folders.Record(w.month) // w.snapshot reports this error
-	return record.Finished() && w.files().HasScores(record)
+	return record.Finished() && w.files().HasWholeScores(record)
 }
 
 // dropLedger frees the in-memory ledger. It is reloaded when the session needs it.
@@ -94,8 +91,7 @@ func (w *monthWork) finishLocalReport(ctx context.Context, state string, err err
 		w.local.Update(reason, w.dropLedger)
 	}
 	w.local.SetReason(reason)
-	scored := store.Exists(filepath.Join(w.files().RunDir(w.session), config.ScoresFile))
-	if page := w.files().LocalPage(w.month); page != "" && !scored {
+	if page := w.files().LocalPage(w.month); page != "" && !w.files().HasScores(w.session) {
 		w.Hooks.Notify(Info, "%s has no joint result. Its local report is %s", w.month, page)
 	}
 }

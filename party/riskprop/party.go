@@ -14,6 +14,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
@@ -165,8 +166,7 @@ func (p *Paused) Error() string {
 	if session, waiting := strings.CutPrefix(p.Where, waitPrefix); waiting {
 		where = "while waiting for " + session
 	}
-	cause := strings.ReplaceAll(fmt.Sprint(p.Cause), "\n", "; ") // joined errors span several lines
-	return fmt.Sprintf("interrupted %s (%s); run the same command to resume", where, cause)
+	return human.OneLine(fmt.Errorf("interrupted %s (%v); run the same command to resume", where, p.Cause))
 }
 
 func (p *Paused) Unwrap() error { return p.Cause }

@@ -117,6 +117,11 @@ func (b Bank) DataFolders(m Month) ([]string, error) {
 // RunDir returns the folder of a session's results.
 func (b Bank) RunDir(session string) string { return filepath.Join(b.Scores, session) }
 
+// HasScores reports whether the results of a session were written.
+func (b Bank) HasScores(session string) bool {
+	return Exists(filepath.Join(b.RunDir(session), scoresFile))
+}
+
 // LocalDir returns the folder of a month's local report. It is one level deeper than the folders of
 // session results, so that it is not mistaken for one of them.
 func (b Bank) LocalDir(m Month) string { return filepath.Join(b.Scores, localFolder, string(m)) }

@@ -55,8 +55,8 @@ func isShorter(path string, size int64) bool {
 	return info.Size() < size
 }
 
-// HasScores reports whether the scores of r's session are on disk. Truncated files count as lost.
-func (b Bank) HasScores(r step.Record) bool { return b.HasResults(r, scoresFile, runFile) }
+// HasWholeScores is like [Bank.HasScores] for r's session, but treats truncated files as lost.
+func (b Bank) HasWholeScores(r step.Record) bool { return b.HasResults(r, scoresFile, runFile) }
 
 // HasResults reports whether each of the named result files of r's session exists, and is neither
 // empty nor shorter than r records.

@@ -39,7 +39,7 @@ func (w *Writer) Finish(month store.Month, current string) error {
 		return err
 	}
 	for _, session := range w.Config.Store().KeptSessions(month) {
-		if dir := w.Config.Store().RunDir(session); store.Exists(filepath.Join(dir, config.ScoresFile)) {
+		if dir := w.Config.Store().RunDir(session); w.Config.Store().HasScores(session) {
 			if err := analysis.Supersede(dir, current); err != nil {
 				w.Notifier.Notify(client.Warning, "cannot mark %s as superseded: %v", dir, err)
 			}
