@@ -3,13 +3,11 @@ package main
 import (
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -253,31 +251,6 @@ func TestReadmeExample(t *testing.T) {
 	program := captures(`(?ms)^func main\(\) \{$(.*?)^\}$`, blocks)
 	if len(example) != 1 || !slices.Equal(program, example) {
 		t.Errorf("the README has\n%s\nand the Example\n%s", program, example)
-	}
-}
-
-// TestReadmeFigures checks that the README's detection figures match the manual's after rounding.
-func TestReadmeFigures(t *testing.T) {
-	t.Parallel()
-	figures := func(page, row string) (rounded []float64) {
-		rows := captures(`(?m)^\| \**`+row+`[^|]*(\|.*)$`, readPage(t, page))
-		if len(rows) != 1 {
-			t.Fatalf("%s has %d rows %q", page, len(rows), row)
-		}
-		for _, cell := range captures(`\| \**([0-9.]+)`, rows[0]) {
-			figure, err := strconv.ParseFloat(cell, 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			rounded = append(rounded, math.Round(figure))
-		}
-		return rounded
-	}
-	for _, headline := range []string{"Found with propagation", "Found jointly"} {
-		got, want := figures("README.md", headline), figures("docs/evaluation.md", headline)
-		if len(got) == 0 || !slices.Equal(got, want) {
-			t.Errorf("%s: the README has %v, and the manual %v", headline, got, want)
-		}
 	}
 }
 

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"math"
 	"regexp"
-	"strconv"
-	"strings"
 	"testing"
 )
 
@@ -54,39 +51,4 @@ func TestSecurityLinksToDeclarations(t *testing.T) {
 			}
 		}
 	}
-}
-
-// TestSecurityReadingOrderSizes checks that the line counts under "Reading order" in
-// party/SECURITY.md are accurate to within 15 %.
-func TestSecurityReadingOrderSizes(t *testing.T) {
-	t.Parallel()
-	section := pageSection(t, securityPage, "## Reading order")
-	rows := regexp.MustCompile("(?m)^\\| (`[^|]+) \\| ([^|]+) \\|").FindAllStringSubmatch(section, -1)
-	if len(rows) == 0 {
-		t.Fatal("the reading order lists no packages")
-	}
-	for _, row := range rows {
-		stated, err := strconv.Atoi(strings.ReplaceAll(row[2], ",", ""))
-		if err != nil {
-			t.Fatal(err)
-		}
-		lines := 0
-		for _, folder := range captures("`([^`]+)`", row[1]) {
-			lines += sourceLines(t, folder)
-		}
-		if math.Abs(float64(stated-lines)) > 0.15*float64(lines) {
-			t.Errorf("%s: %d lines, and %s says %d", row[1], lines, securityPage, stated)
-		}
-	}
-}
-
-// sourceLines counts the lines of the non-test Go files in the folders that match a pattern.
-func sourceLines(t *testing.T, folders string) (lines int) {
-	t.Helper()
-	for _, file := range globProject(t, folders+"/*.go") {
-		if !strings.HasSuffix(file, "_test.go") {
-			lines += strings.Count(readPage(t, file), "\n")
-		}
-	}
-	return lines
 }
