@@ -9,6 +9,7 @@ import (
 	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/party/cases"
 	"riskprop/party/internal/prose"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )
@@ -241,6 +242,7 @@ func (r *Result) render(p reportView) []byte {
 		"earned": r.earnedView, "alone": r.listedAlone,
 		"rows": r.rowCounts, "idle": r.idle, "revealed": r.revealed,
 		"settings": r.settings, "openShare": r.Run.openShare,
-		"exceptions": r.Run.exceptions, "file": r.Run.FileName, "totals": r.totals,
+		"exceptions": r.Run.exceptions, "file": r.Run.FileName,
+		"totals": func() store.Totals { return store.ReadTotals(r.Folder) },
 	})
 }

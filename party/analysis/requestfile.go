@@ -15,6 +15,7 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -120,7 +121,7 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 // one total per payer-payee pair and omits pairs that also occur within the month.
 func (r *Result) hasCoarseMargin() bool {
 	_, err := os.Stat(filepath.Join(r.Folder, config.AdjacentFile))
-	return err != nil && r.totals().Rows.Outside > 0
+	return err != nil && store.ReadTotals(r.Folder).Rows.Outside > 0
 }
 
 // dated returns a copy of b with b.day computed from b.when. The day is NaN unless b.when is an ISO

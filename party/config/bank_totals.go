@@ -1,17 +1,19 @@
 package config
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strconv"
 
-	"riskprop/bus/disk"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger/tabular"
 )
+
+// DecodeTotals decodes the [TotalsFile] in dir into v, like json.Unmarshal, after checking its
+// version. It is exported for "riskprop prepare", which defines the file's content.
+func DecodeTotals(dir string, v any) error { return store.DecodeTotals(dir, v) }
 
 // FolderWarnings returns the warnings from [IgnoredFiles]. It also warns if a file that "riskprop
 // monthly" wrote to dir is missing or truncated, or if the transactions file has a different size
@@ -24,39 +26,26 @@ func FolderWarnings(dir string) []string {
 			"run riskprop monthly with that --month to rebuild them, or restore them from a backup")
 	}
 	path := filepath.Join(dir, TransactionsFile)
-	written := readWrittenTotals(dir)
-	if info, err := os.Stat(path); err != nil || written.Money <= 0 || info.Size() == written.Bytes {
+	totals := store.ReadTotals(filepath.Clean(dir))
+	written := writtenMoney(totals)
+	if info, err := os.Stat(path); err != nil || written <= 0 || info.Size() == totals.Written.Bytes {
 		return warnings
 	}
 	money, err := sumPayments(path)
-	tolerance := 0.005 + 1e-9*written.Money             // allow for rounding errors
-	if err != nil || money >= written.Money-tolerance { // an invalid file is reported when the ledger is read
+	tolerance := 0.005 + 1e-9*written             // allow for rounding errors
+	if err != nil || money >= written-tolerance { // an invalid file is reported when the ledger is read
 		return warnings
 	}
 	return append(warnings, fmt.Sprintf("%s is missing %.3g %% of the money that %s records, so it may be truncated: "+
 		"unless you removed rows on purpose, restore the file or prepare the export again",
-		path, 100*(1-money/written.Money), TotalsFile))
+		path, 100*(1-money/written), TotalsFile))
 }
 
-// writtenTotals holds the size and total payment amount of the transactions file as "riskprop
-// prepare" wrote it. A field is 0 if its value is unknown.
-type writtenTotals struct {
-	Bytes int64
-	Money float64
-}
-
-func readWrittenTotals(dir string) writtenTotals {
-	var totals struct {
-		Written     *writtenTotals
-		Rows, Money struct{ Kept float64 }
-		Daily       []float64
-	}
-	text, _ := disk.ReadText(filepath.Join(dir, TotalsFile)) // the file is optional
-	if err := json.Unmarshal(text, &totals); err != nil {
-		return writtenTotals{}
-	}
-	if totals.Written != nil {
-		return *totals.Written
+// writtenMoney returns the total amount of the transactions file as "riskprop prepare" wrote it, or
+// 0 if that is unknown.
+func writtenMoney(totals store.Totals) float64 {
+	if totals.Written.Bytes > 0 {
+		return totals.Written.Money
 	}
 	// Releases up to 0.5.0 recorded only the total amount of the whole export. Use it if every row
 	// belongs to this bank, whose rows totals.Daily counts.
@@ -64,10 +53,10 @@ func readWrittenTotals(dir string) writtenTotals {
 	for _, count := range totals.Daily {
 		rows += count
 	}
-	if rows != totals.Rows.Kept {
-		return writtenTotals{}
+	if rows != float64(totals.Rows.Kept) {
+		return 0
 	}
-	return writtenTotals{Money: totals.Money.Kept}
+	return totals.Money.Kept
 }
 
 // sumPayments adds up the amounts in a transactions file, except for withdrawals.

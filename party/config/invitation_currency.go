@@ -1,17 +1,15 @@
 package config
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"math"
-	"path/filepath"
 	"regexp"
 	"slices"
 
-	"riskprop/bus/disk"
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/store"
 )
 
 // Auxiliary files that riskprop prepare writes to a bank's data folder. They do not affect scores.
@@ -22,14 +20,7 @@ const (
 
 // PreparedCurrency returns the currency of the data that riskprop prepare wrote to dir, or "" if
 // unknown.
-func PreparedCurrency(dir string) string {
-	var totals struct{ Currency string }
-	text, _ := disk.ReadText(filepath.Join(dir, TotalsFile)) // the file is optional
-	if err := json.Unmarshal(text, &totals); err != nil || dir == "" {
-		return ""
-	}
-	return totals.Currency
-}
+func PreparedCurrency(dir string) string { return store.ReadTotals(dir).Currency }
 
 var currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
 

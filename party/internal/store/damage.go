@@ -1,7 +1,6 @@
 package store
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/bus/disk"
 	"riskprop/party/internal/step"
 )
 
@@ -21,9 +19,9 @@ func CheckData(dir string, names ...string) error {
 	if !record.Exists() {
 		return nil
 	}
-	var totals struct{ Written struct{ Bytes int64 } }
-	text, err := disk.ReadText(filepath.Join(dir, totalsFile))
-	lostTotals := errors.Is(err, fs.ErrNotExist) || (err == nil && json.Unmarshal(text, &totals) != nil)
+	var totals Totals
+	err := DecodeTotals(dir, &totals)
+	lostTotals := errors.Is(err, fs.ErrNotExist) || errors.Is(err, errInvalidTotals)
 	written := record.Written
 	if written == nil { // infer minimum sizes for releases up to 0.6.0
 		written = map[string]step.File{"accounts.csv": {Size: 1}, "transactions.csv": {Size: 1}}

@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -14,7 +13,6 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 
-	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -59,14 +57,12 @@ func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record
 
 // readPrevious reads the record and the account ids in a bank's folder.
 func readPrevious(dir string) (*Record, *index, error) {
-	path := filepath.Join(dir, config.TotalsFile)
-	data, err := disk.ReadText(path)
-	if err != nil {
+	r := new(Record)
+	if err := config.DecodeTotals(dir, r); err != nil {
 		return nil, nil, err
 	}
-	r := new(Record)
-	if json.Unmarshal(data, r) != nil || r.Version != 1 || len(r.Daily) == 0 || len(r.Figures) == 0 {
-		return nil, nil, fmt.Errorf("%s is damaged, or from a later release", path)
+	if len(r.Daily) == 0 || len(r.Figures) == 0 {
+		return nil, nil, fmt.Errorf("%s has no daily counts or figures", filepath.Join(dir, config.TotalsFile))
 	}
 	t, err := tables.Open(filepath.Join(dir, config.AccountsFile), tables.Options{})
 	if err != nil {
