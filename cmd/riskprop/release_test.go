@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	release          = flag.String("release", "", "write the fixtures of this release, such as v0.6.0")
+	release          = flag.String("release", "", "write the fixtures of this release, such as v0.7.0")
 	releaseScenarios = flag.String("scenarios", "", "with -release: comma-separated scenarios whose formats changed")
 )
 
@@ -43,6 +43,7 @@ var scenarios = map[string]struct {
 	"shared":   {"makeshared.txtar", "shared", 2_500_000},
 	"owners":   {"makeowners.txtar", "owners", 2_000_000},
 	"mappings": {"makemappings.txtar", "mappings", 100_000},
+	"verified": {"makeverified.txtar", "verified", 1_000_000},
 }
 
 // readers lists the scripts that read fixtures. Each runs on every release that contains its path.
@@ -55,14 +56,15 @@ var readers = []struct{ path, script string }{
 	{"shared", releases + "/readshared.txtar"},
 	{"owners", releases + "/readowners.txtar"},
 	{"mappings", releases + "/readmappings.txtar"},
+	{"verified", releases + "/readverified.txtar"},
 }
 
 // TestReleases checks that this version reads the files written by each release and produces the
 // same results. The fixtures of releases up to 0.5.0 are folders. Later releases have one zip
 // archive, with only the scenarios whose formats changed. Generate it with
 //
-//	go test ./cmd/riskprop -run Releases -release v0.6.0 -scenarios owners,mappings \
-//		-ldflags "-X riskprop/party/config.version=0.6.0"
+//	go test ./cmd/riskprop -run Releases -release v0.7.0 -scenarios verified \
+//		-ldflags "-X riskprop/party/config.version=0.7.0"
 //
 // immediately before releasing, and never change it afterwards.
 func TestReleases(t *testing.T) {
