@@ -18,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/linktest"
+	"riskprop/cmd/riskprop/internal/engine/usage"
 	"riskprop/party"
 	"riskprop/party/node"
 	"riskprop/party/riskprop"
@@ -223,12 +224,22 @@ func TestWaitedSeconds(t *testing.T) {
 func TestCPUHook(t *testing.T) {
 	var out bytes.Buffer
 	var cpu cpuHook
+	before := usage.CPU()
 	logger := zerolog.New(&out).Hook(&cpu)
 	for _, want := range []bool{false, true} {
 		out.Reset()
 		logger.Info().Msg(node.RoundComplete)
-		if got := strings.Contains(out.String(), `"cpu_seconds":0`); got != want {
-			t.Errorf("logged %s", &out)
+		var line struct {
+			CPU *float64 `json:"cpu_seconds"`
+		}
+		if err := json.Unmarshal(out.Bytes(), &line); err != nil {
+			t.Fatal(err)
+		}
+		if got := line.CPU != nil; got != want {
+			t.Fatalf("cpu_seconds is present: %v, want %v: %s", got, want, &out)
+		}
+		if want && (*line.CPU < 0 || *line.CPU > usage.CPU()-before) {
+			t.Errorf("cpu_seconds is not the CPU time since start: %s", &out)
 		}
 		cpu.start()
 	}
