@@ -61,8 +61,8 @@ func readPrevious(dir string) (*Record, *index, error) {
 	if err := config.DecodeTotals(dir, r); err != nil {
 		return nil, nil, err
 	}
-	if len(r.Daily) == 0 || len(r.Figures) == 0 {
-		return nil, nil, fmt.Errorf("%s has no daily counts or figures", filepath.Join(dir, config.TotalsFile))
+	if r.Version != 1 || len(r.Daily) == 0 || len(r.Figures) == 0 {
+		return nil, nil, fmt.Errorf("%s is damaged", filepath.Join(dir, config.TotalsFile))
 	}
 	t, err := tables.Open(filepath.Join(dir, config.AccountsFile), tables.Options{})
 	if err != nil {

@@ -177,7 +177,8 @@ func TestUnreadablePreviousMonth(t *testing.T) {
 		t.Fatal(err)
 	}
 	later := strings.Replace(string(good), `"version":1`, `"version":2`, 1)
-	for _, text := range []string{"", "null", `{"version":1}`, string(good[:len(good)/2]), later} {
+	unversioned := strings.Replace(string(good), `"version":1,`, "", 1)
+	for _, text := range []string{"", "null", `{"version":1}`, string(good[:len(good)/2]), later, unversioned} {
 		write(t, "may/a/totals.json", text)
 		prepareMonth(t, time.May, entries, "out", "may").wantProblem(t, "may/a/totals.json")
 	}
