@@ -59,6 +59,8 @@ func TestCompat(t *testing.T) {
 		benchHelp, _ := exec.Command(link, "bench", "--help").Output() // empty if the command fails
 		if bytes.Contains(benchHelp, []byte("Measure version 3")) {
 			scripts.Files = append(scripts.Files, "testdata/compat/upgrade.txtar")
+		} else {
+			scripts.Files = append(scripts.Files, "testdata/compat/protocol7.txtar")
 		}
 	}
 	scripts.Condition = clitest.Conditions(map[string]bool{"protocol5": five, "events": events, "shared": shared})
@@ -105,6 +107,10 @@ func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 	defer kill()
 	cmd := exec.CommandContext(ctx, ts.Getenv("OLD"), append([]string{"--verbose"}, args[1:]...)...)
 	cmd.Dir = ts.MkAbs(".")
+	cmd.Env = cmd.Environ()
+	for _, name := range []string{"NATS_USER", "NATS_PASSWORD"} { // the login of a shared account
+		cmd.Env = append(cmd.Env, name+"="+ts.Getenv(name))
+	}
 	stderr, err := cmd.StderrPipe()
 	ts.Check(err)
 	ts.Check(cmd.Start())
