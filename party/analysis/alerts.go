@@ -15,7 +15,8 @@ type Limits struct {
 	// Alerts is the maximum number of open alerts. If Alerts and Capacity are both 0, the maximum
 	// is a tenth of the accounts, clamped to between 10 and 100, and a minimum score applies too.
 	// For the flow method, the minimum is a quarter of the highest score. For the neighbourhood
-	// method, it is normally the score with five times the odds of the median score.
+	// method, it is normally the score with five times the odds of the median score. Accounts with
+	// an initial score of 1 are counted separately, and do not affect the minimum.
 	Alerts int
 	// MinTurnover is the minimum amount that an account must have received or paid to be an alert.
 	// The default is a tenth of the median turnover of accounts with payments.
@@ -73,9 +74,18 @@ type Entry struct {
 // isPending reports whether e is an alert that awaits a decision for this month.
 func (e Entry) isPending() bool { return e.Status.Open() || e.reopened }
 
-// isFlagged reports whether e is an alert or a reported account. Cases show payments with such
-// accounts regardless of amount. e may be nil.
-func (e *Entry) isFlagged() bool { return e != nil && (e.Case > 0 || e.Status == StatusReported) }
+// isFlagged reports whether e is an alert or a known risk. Cases show payments with such accounts
+// regardless of amount. e may be nil.
+func (e *Entry) isFlagged() bool { return e.isKnownRisk() || (e != nil && e.Case > 0) }
+
+// isKnownRisk reports whether e is reported, or starts at 1 and has not been cleared. e may be nil.
+func (e *Entry) isKnownRisk() bool {
+	return e != nil && (e.Status == StatusReported || (e.startsAtOne() && e.Status != StatusCleared))
+}
+
+// startsAtOne reports whether a has the maximum initial score, as a listed suspect does. The bank
+// knew of such an account before the run, so its high rank is no finding.
+func (a Account) startsAtOne() bool { return a.Initial == 1 }
 
 // Turnover returns the larger of the total received and the total paid.
 func (a Account) Turnover() float64 { return max(a.In.Float(), a.Out.Float()) }
@@ -135,7 +145,7 @@ func (r *Result) ordered() iter.Seq[Account] {
 // selection holds a result's alerts and the thresholds used to select them.
 type selection struct {
 	Alerts      []Entry // the alerts in rank order, followed by any that addLocalOnly appends
-	Most        int     // alert limit; open, reopened and decided alerts are counted separately
+	Most        int     // limit on each kind of alert: open, open and starting at 1, reopened, decided
 	Least       float64 // minimum score of an alert; addLocalOnly ignores it
 	MinTurnover float64
 	Small       int // number of accounts skipped for low turnover
@@ -145,24 +155,20 @@ type selection struct {
 	Suspects []int
 }
 
-// alerts selects the alerts. Accounts with an outcome do not count towards the limit on open
-// alerts; otherwise reported accounts, which can rank first month after month, could fill the list.
+// OpenAtOne returns the number of open alerts that start at 1.
+func (s selection) OpenAtOne() int {
+	return len(without(s.Alerts, func(e Entry) bool { return !e.Status.Open() || !e.startsAtOne() }))
+}
+
+// alerts selects the alerts. Accounts that have an outcome or start at 1 do not count towards the
+// limit on open alerts. They can rank first month after month, and would otherwise fill the list.
 func (r *Result) alerts() selection {
 	s := selection{Most: cmp.Or(r.Limits.requestedAlerts(), topCount(len(r.Accounts))), MinTurnover: r.minTurnover()}
-	var highest, median float64
-	for a := range r.ordered() {
-		// With alert_share, skip accounts that start at the maximum score. They would raise the
-		// alert threshold and hide the accounts that the joint computation found.
-		if a.limited && a.Initial == 1 {
-			continue
-		}
-		highest, median = a.effectiveScore(), r.Accounts[r.ranked()/2].effectiveScore()
-		break
-	}
+	highest, median := r.referenceScores()
 	if r.Limits.requestedAlerts() == 0 {
 		s.Least = r.Run.minAlertScore(len(r.Accounts), highest, median)
 	}
-	var open, again, decided int
+	var open, known, again, decided int
 	least := s.Least
 	for a := range r.ordered() {
 		if !r.Run.hasRisk(a.effectiveScore()) || a.effectiveScore() < least {
@@ -175,6 +181,11 @@ func (r *Result) alerts() selection {
 			}
 		case a.Turnover() < s.MinTurnover:
 			s.Small++
+		case e.Status.Open() && a.startsAtOne():
+			if known < s.Most {
+				s.Alerts = append(s.Alerts, e)
+				known++
+			}
 		case e.Status.Open():
 			s.Alerts = append(s.Alerts, e)
 			open++
@@ -191,6 +202,28 @@ func (r *Result) alerts() selection {
 	}
 	r.addLocalOnly(&s)
 	return s
+}
+
+// referenceScores returns the highest and the median score, from which the alert thresholds are
+// derived. It skips accounts that start at 1, which would raise the thresholds and hide the
+// accounts that the propagation found.
+func (r *Result) referenceScores() (highest, median float64) {
+	for a := range r.ordered() {
+		if !a.startsAtOne() {
+			highest = a.effectiveScore()
+			break
+		}
+	}
+	scores := make([]float64, 0, r.ranked())
+	for _, a := range r.Accounts[:r.ranked()] {
+		if !a.startsAtOne() {
+			scores = append(scores, a.Final)
+		}
+	}
+	if len(scores) == 0 { // every score is withheld, or starts at 1
+		return highest, highest
+	}
+	return highest, scores[len(scores)/2]
 }
 
 // addLocalOnly marks the alerts that the local ranking selected but the joint ranking did not.

@@ -29,8 +29,8 @@ const (
 )
 
 // chooseBoxes selects the counterparties to draw in the case's graph. It groups them by whether
-// they are large, are reported, link alerts or merit an inquiry. It picks from each group in turn,
-// so that no group crowds out another, and then fills any free space by amount. The largest
+// they are large, are known risks, link alerts or merit an inquiry. It picks from each group in
+// turn, so that no group crowds out another, and then fills any free space by amount. The largest
 // counterparty in inHeadline is always included.
 func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	byEndpoint := make(map[ledger.Endpoint]*Contact, len(all))
@@ -41,7 +41,7 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	payers := largestParties(slices.Concat(c.Money.Payers, c.Money.MinorPayers), minorRest*turnover)
 	payees := largestParties(slices.Concat(c.Money.Payees, c.Money.MinorPayees), minorRest*turnover)
 	largest := interleave(nil, 2*drawnLargest, payers, payees)
-	var headed, reported, joining, others []ledger.Endpoint
+	var headed, known, joining, others []ledger.Endpoint
 	for _, p := range all {
 		if inHeadline[p.Endpoint] {
 			headed = append(headed, p.Endpoint)
@@ -49,21 +49,21 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 	}
 	for _, p := range c.Counterparties {
 		switch {
-		case p.reported():
-			reported = append(reported, p.Endpoint)
+		case p.Own.isKnownRisk():
+			known = append(known, p.Endpoint)
 		case p.Joins():
 			joining = append(joining, p.Endpoint)
 		case p.Own.isFlagged(), p.Ask, !p.routine() && p.Flow().Amount >= minorContact*turnover:
 			others = append(others, p.Endpoint)
 		}
 	}
-	for _, group := range [][]ledger.Endpoint{headed, largest, reported, joining, others} {
+	for _, group := range [][]ledger.Endpoint{headed, largest, known, joining, others} {
 		slices.SortStableFunc(group, func(a, b ledger.Endpoint) int {
 			return cmp.Compare(byEndpoint[b].Flow().Amount, byEndpoint[a].Flow().Amount)
 		})
 	}
 	groups := [][]ledger.Endpoint{
-		headed[:min(len(headed), 1)], largest[:min(len(largest), drawnLargest)], reported, joining,
+		headed[:min(len(headed), 1)], largest[:min(len(largest), drawnLargest)], known, joining,
 	}
 	for _, inquiry := range c.Ask {
 		var asked []ledger.Endpoint
@@ -123,7 +123,7 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 	for i, a := range c.Alerts {
 		if i < shown {
 			alerts = append(alerts,
-				htmlreport.NewNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.rankAndStatus()))
+				htmlreport.NewNode("alert "+a.graphClass(), c.Anchor("alert", i), a.ID, a.rankAndStatus()))
 		} else if i == shown {
 			alerts = append(alerts,
 				htmlreport.NewNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))
@@ -133,7 +133,7 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 	for i, p := range c.Contacts[:c.drawn] {
 		class, detail := "foreign", p.Bank
 		if p.Own != nil {
-			class, detail = "own "+string(p.Own.Status), p.Own.rankAndStatus()
+			class, detail = "own "+p.Own.graphClass(), p.Own.rankAndStatus()
 		}
 		if p.Ask {
 			class, detail = class+" asked", "ask "+p.Bank
@@ -164,10 +164,25 @@ func (r *Result) inBackground(c *Case, p Contact) bool {
 	return p.routine() || r.book().widelyUsedEndpoint(p.Endpoint)
 }
 
-// rankAndStatus returns the second line of the account's graph label.
+// isMarkedAtOne reports whether the page marks e as starting at 1. A reported account is not
+// marked, since its status explains the score.
+func (e Entry) isMarkedAtOne() bool { return e.startsAtOne() && e.Status != StatusReported }
+
+// graphClass returns the CSS class that colours the account's box.
+func (e Entry) graphClass() string {
+	if e.isMarkedAtOne() && e.Status != StatusCleared {
+		return "at-one"
+	}
+	return string(e.Status)
+}
+
+// rankAndStatus returns the second line of the account's graph label. The line is short, so the
+// mark of an account that starts at 1 replaces its rank.
 func (e Entry) rankAndStatus() string {
 	rank := fmt.Sprint("rank ", e.Rank)
-	if e.Withheld {
+	if e.isMarkedAtOne() {
+		rank = "starts at 1"
+	} else if e.Withheld {
 		rank = "withheld"
 	}
 	return strings.TrimSuffix(rank+" · "+string(e.Status), " · ")

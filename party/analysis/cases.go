@@ -17,9 +17,9 @@ import (
 type Case struct {
 	Number    int     // position in this result, starting at 1
 	Reference string  // identifier such as KXQTM-RBDFH, derived from the alerts, month and data
-	Alerts    []Entry // sorted with open alerts first, then by rank
-	// Counterparties lists the main payers and payees, then any others that are alerts, reported or
-	// worth an inquiry.
+	Alerts    []Entry // open alerts, then open ones that start at 1, then the rest; each by rank
+	// Counterparties lists the main payers and payees, then any others that are alerts, are
+	// reported, start at 1 or are worth an inquiry.
 	Counterparties []Contact
 	Money          cases.Case     // the case's payment flows; do not use Money.Alerts to index Alerts
 	Fact           string         // the reason for the first alert, such as "withdrew 9,000 in cash"
@@ -54,8 +54,6 @@ func (c Contact) Common() bool { return c.inEachRole(c.Payer.Common, c.Payee.Com
 // routine reports whether the contact's amounts are unremarkable; see [cases.Party.Routine].
 func (c Contact) routine() bool { return c.inEachRole(c.Payer.Routine, c.Payee.Routine) }
 
-func (c Contact) reported() bool { return c.Own != nil && c.Own.Status == StatusReported }
-
 // inEachRole reports whether a property holds in each role, payer or payee, that the contact has.
 // asPayer and asPayee give the property's value in each role.
 func (c Contact) inEachRole(asPayer, asPayee bool) bool {
@@ -82,8 +80,8 @@ type Inquiry struct {
 // Open returns the number of undecided or reopened alerts; see [Entry.ClearedEarlier].
 func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] + c.numReopened }
 
-// Cases returns all cases, open ones first, ordered by the rank of their first alert. The result is
-// cached, so set Labels, Limits and Folder and call [Result.Follow] beforehand.
+// Cases returns all cases, open ones first, ordered by their first alert as in [Case.Alerts]. The
+// result is cached, so set Labels, Limits and Folder and call [Result.Follow] beforehand.
 func (r *Result) Cases() []Case { return r.work().cases }
 
 // OpenCases returns the cases that have an open alert.
@@ -109,6 +107,9 @@ func (r *Result) Summary() string {
 	open, s := len(r.OpenCases()), r.Statuses()
 	text := fmt.Sprintf("%s has %s. Alerts: %d new, %d repeated, %d reported, %d cleared.", human.Printable(r.Run.Bank),
 		human.Count(open, "open case"), s[StatusNew], s[StatusRepeated], s[StatusReported], s[StatusCleared])
+	if known := r.work().OpenAtOne(); known > 0 {
+		text += fmt.Sprintf(" Open alerts that start at 1: %d.", known)
+	}
 	if r.WhyEmpty() != "" {
 		text += " The result is empty: see the report."
 	}
@@ -135,8 +136,10 @@ type casework struct {
 
 func newCasework(r *Result) *casework {
 	w := &casework{selection: r.alerts(), entries: make(map[string]Entry), grounds: make(map[string]*grounds)}
-	alerts := slices.Concat(slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return !e.isPending() }),
-		slices.DeleteFunc(slices.Clone(w.Alerts), Entry.isPending))
+	alerts := slices.Concat(
+		without(w.Alerts, func(e Entry) bool { return !e.isPending() || e.startsAtOne() }),
+		without(w.Alerts, func(e Entry) bool { return !e.isPending() || !e.startsAtOne() }),
+		without(w.Alerts, Entry.isPending))
 	indices := make([]int, len(alerts))
 	for i, a := range alerts {
 		indices[i], _ = r.ledger.Index(a.ID)

@@ -24,7 +24,7 @@ func monthlyResult(t *testing.T, covers string, ids ...string) *Result {
 	var accounts string
 	var scores []ledger.Score
 	for i, id := range ids {
-		x := 1 / float64(1+2*i)
+		x := 0.9 / float64(1+2*i)
 		accounts, scores = accounts+fmt.Sprintf("%s,%v,100\n", id, x), append(scores, ledger.Score{ID: id, Initial: x, Final: x})
 	}
 	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1, Parameters: map[string]string{"covers": covers}}

@@ -79,17 +79,18 @@ func (r *Result) Freeze() {
 
 // openAlertIDs returns the ids of the open alerts in the joint and local rankings. The local list
 // is truncated to the length of the joint list. Both rankings break ties by id, so ties cause no
-// spurious differences.
+// spurious differences. Accounts that start at 1 are omitted, since neither ranking found them.
 func (r *Result) openAlertIDs() (joint, local []string) {
 	s := r.alerts()
 	for _, e := range s.Alerts {
-		if e.Status.Open() {
+		if e.Status.Open() && !e.startsAtOne() {
 			joint = append(joint, e.ID)
 		}
 	}
 	var open []*Account
 	for i, a := range r.Accounts {
-		if r.Labels.Outcomes[a.ID] == "" && a.Turnover() >= s.MinTurnover && r.Run.hasRisk(a.Alone()) {
+		isCandidate := r.Labels.Outcomes[a.ID] == "" && !a.startsAtOne()
+		if isCandidate && a.Turnover() >= s.MinTurnover && r.Run.hasRisk(a.Alone()) {
 			open = append(open, &r.Accounts[i])
 		}
 	}

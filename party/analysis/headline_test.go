@@ -121,13 +121,13 @@ func TestHeadlineIgnoresTinyPayment(t *testing.T) {
 func TestGainNamesItsAlert(t *testing.T) {
 	t.Parallel()
 	b := salaried(outsideEmployer)
-	b.scores["first"] = 1
+	b.scores["first"] = 0.99
 	b.pay(atPeer("x"), customer("c7"), 9000)
 	b.pay(customer("c7"), customer("first"), 9000)
 	b.pay(cashDesk, customer("first"), 90_000)
 	page := publish(t, b.withPeer(t, schema.Flow, "x")).page
 	heading, gain := page.find(".heading")[0].text(), page.find(".gain")[0].text()
-	if !strings.HasPrefix(heading, "first has an initial score of 1.00") || gain != "c7 +119 places" {
+	if !strings.HasPrefix(heading, "first has an initial score of 0.99") || gain != "c7 +119 places" {
 		t.Errorf("heading %q, gain %q", heading, gain)
 	}
 }

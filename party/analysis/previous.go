@@ -153,9 +153,14 @@ func inferAlerts(run Run, scores []ledger.Score) map[int]bool {
 		}
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(scores[b].Final, scores[a].Final) })
+	known := without(order, func(i int) bool { return scores[i].Initial < 1 })
+	others := without(order, func(i int) bool { return scores[i].Initial == 1 })
+	least, most := 0.0, topCount(len(scores))
+	if len(others) > 0 {
+		least = run.minAlertScore(len(scores), scores[others[0]].Final, scores[others[len(others)/2]].Final)
+	}
 	alerts := make(map[int]bool)
-	for _, i := range order[:min(len(order), topCount(len(scores)))] {
-		least := run.minAlertScore(len(scores), scores[order[0]].Final, scores[order[len(order)/2]].Final)
+	for _, i := range slices.Concat(known[:min(len(known), most)], others[:min(len(others), most)]) {
 		alerts[i] = run.hasRisk(scores[i].Final) && scores[i].Final >= least
 	}
 	return alerts

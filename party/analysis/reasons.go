@@ -265,8 +265,12 @@ func (x explainer) neighbourFact(a Account, account uint32) []fact {
 	if e.ID == "" || x.Labels.Outcomes[e.ID] == ledger.Reported {
 		return nil
 	}
-	score := x.book().accounts[x.book().number(e.ID)].effectiveScore()
-	return []fact{x.dealings(a, endpoints{e: true}, "the customer "+x.name(e)+" (score "+shortScore(score)+")")}
+	customer := x.book().accounts[x.book().number(e.ID)]
+	risk := "score " + shortScore(customer.effectiveScore())
+	if customer.startsAtOne() {
+		risk = "starts at 1"
+	}
+	return []fact{x.dealings(a, endpoints{e: true}, "the customer "+x.name(e)+" ("+risk+")")}
 }
 
 // foreignReason describes how other banks affected a's score. It returns nil for a run without a

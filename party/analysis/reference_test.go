@@ -91,7 +91,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 // twoCaseBooks returns bank data with two cases: {a, c} and {=b}. Some names need escaping in CSV.
 func twoCaseBooks() *books {
 	b := newBooks()
-	b.scores = map[string]float64{"a": 1, "=b": 0.9, "c": 0.5}
+	b.scores = map[string]float64{"a": 0.99, "=b": 0.9, "c": 0.5}
 	for _, id := range b.ids() {
 		b.pay(elsewhere("+from"+id), customer(id), 7120)
 		b.pay(customer(id), ledger.Endpoint{Bank: "@far", ID: "to" + id}, 6855)

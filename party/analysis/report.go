@@ -47,7 +47,7 @@ type caseView struct {
 	ReportedSum       float64      // total of the payments between the alerts and Reported
 	Gain              int          // largest rise in rank among the alerts; see [Result.gain]
 	Gainer            string       // id of the alert that rose by Gain places
-	Links             []linkView   // flows among alerts and reported customers, largest first
+	Links             []linkView   // flows among alerts and known risks, largest first
 	Payments          []cases.Flow // largest individual payments, in chronological order
 	MoreLinks, Rows   int          // MoreLinks counts omitted links; Rows counts all the alerts' payment rows
 	From, Through, To string       // phrases that describe the money's path; see [Case.Route]
@@ -57,7 +57,7 @@ type caseView struct {
 	drawn int // number of contacts drawn in the graph
 }
 
-// linkView is the money flow between an alert and a reported customer or another alert.
+// linkView is the money flow between an alert and a known risk or another alert.
 type linkView struct {
 	cases.Flow
 	Payer, Payee *Entry
@@ -155,11 +155,11 @@ func (c *caseView) listReported() {
 	}
 }
 
-// order returns the sort key of p. Reported customers come first, then contacts that connect
-// alerts, contacts with large amounts, other alerts, accounts to ask about, and the rest.
+// order returns the sort key of p. Known risks come first, then contacts that connect alerts,
+// contacts with large amounts, other alerts, accounts to ask about, and the rest.
 func (c caseView) order(p Contact) int {
 	large := p.Payer.Flow.Amount > c.Money.In.Amount/10 || p.Payee.Flow.Amount > c.Money.Out.Amount/10
-	return slices.Index([]bool{p.reported(), p.Joins(), large, p.Own.isFlagged(), p.Ask, true}, true)
+	return slices.Index([]bool{p.Own.isKnownRisk(), p.Joins(), large, p.Own.isFlagged(), p.Ask, true}, true)
 }
 
 func (r *Result) report() reportView {
@@ -238,7 +238,7 @@ func (r *Result) render(p reportView) []byte {
 		"earlierReport": r.earlierReport, "reportedEarlier": r.reportedEarlier,
 		"graph": r.graph, "inBackground": r.inBackground,
 		"mainSource": explain.mainSource, "rankLine": explain.rankLine, "arithmetic": explain.explainScore,
-		"linked": (*Entry).isFlagged, "outsider": r.Run.outsider,
+		"linked": (*Entry).isFlagged, "atOne": Entry.isMarkedAtOne, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.listedAlone,
 		"rows": r.rowCounts, "idle": r.idle, "revealed": r.revealed,
 		"settings": r.settings, "openShare": r.Run.openShare,
