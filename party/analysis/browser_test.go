@@ -277,8 +277,7 @@ func (v visitor) testSorting(t *testing.T) {
 }
 
 func (v visitor) testLinks(t *testing.T) {
-	v.Expect(".case[open]", "e.id")
-	v.press("#case-1 > summary")
+	v.Expect(".case[open]", "e.id", "case-1")
 	v.Expect(".graph", `e.closest(".case").id`, "case-1")
 	for _, node := range [][2]string{{"case-1-alert-2", markupID}, {"case-1-contact-1", markupPayer}} {
 		link, row := fmt.Sprintf(".graph [href='#%s']", node[0]), "#"+node[0]
@@ -359,7 +358,6 @@ func TestBrowser(t *testing.T) {
 	})
 	t.Run("names as given", func(t *testing.T) {
 		v := open(t, "screen", "light", true)
-		v.Click("#case-1 > summary")
 		v.Click("#case-1 .payments > summary")
 		for selector, name := range map[string]string{
 			"#case-1-alert-2 th": markupID, "#case-1-contact-1 th": markupPayer, "#case-1-contact-1 td": markupBank,
@@ -374,7 +372,7 @@ func TestBrowser(t *testing.T) {
 		v := open(t, "screen", "light", false)
 		v.Expect("input, select, button", "e.outerHTML")
 		v.Click("#case-4 > summary")
-		v.Expect(".graph", `e.closest(".case").id`, "case-4")
+		v.Expect(".graph", `e.closest(".case").id`, "case-1", "case-4")
 		v.Click(".graph [href='#case-4-contact-1']")
 		v.Expect(":target th", innerText, "friend")
 		v.Expect(":target", uncovered, "true")
@@ -383,7 +381,7 @@ func TestBrowser(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			v := open(t, "screen", scheme, true)
 			v.Expect("body", `getComputedStyle(e).backgroundColor.match(/\d+/)[0] < 128 ? "dark" : "light"`, scheme)
-			for _, number := range []string{"1", "2", "3", "4"} {
+			for _, number := range []string{"2", "3", "4"} {
 				v.Click("#case-" + number + " > summary")
 			}
 			v.Expect(".graph", `e.closest(".case").id`, "case-1", "case-2", "case-3", "case-4")
@@ -409,9 +407,15 @@ func TestBrowser(t *testing.T) {
 		v.Expect(".graph", "e.parentElement.scrollWidth <= e.parentElement.clientWidth", "true")
 		v.Expect(".graph rect", framed, slices.Repeat([]string{"true"}, length)...)
 	})
+	t.Run("large amounts stay in their cells", func(t *testing.T) {
+		l := read(t, ledger.DefaultRules().Itemized(), "a,0.5,\n",
+			"x,there,a,here,866107484000,0,\na,here,y,there,818159139000,0,\n")
+		v := visitor{Tab: browser.Open(t, Alone(l, banks, []float64{0.5}).html(), emulate("screen", "light", true)), t: t}
+		v.Expect(".case > summary .figure", "e.scrollWidth <= e.clientWidth", "true", "true")
+	})
 	t.Run("print", func(t *testing.T) {
 		v := open(t, "print", "dark", true)
-		v.Expect(".case:not([open]) :is(.graph, [id$='-alert-1'])", `e.closest(".case").id`,
+		v.Expect(".case :is(.graph, [id$='-alert-1'])", `e.closest(".case").id`,
 			"case-1", "case-1", "case-2", "case-2", "case-3", "case-3", "case-4", "case-4")
 		v.Expect("input, select", "e.outerHTML")
 		v.Expect("body", "getComputedStyle(e).backgroundColor", "rgb(255, 255, 255)")

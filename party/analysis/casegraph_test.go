@@ -91,3 +91,33 @@ func TestDenseGraphShowsWhereTheMoneyWent(t *testing.T) {
 		t.Errorf("%d of %d arrows lead to the boss, and %v is omitted", toBoss, len(g.Arrows), g.Omitted)
 	}
 }
+
+// Every arrow of a graph that spans years shows its year, also where the columns are close.
+func TestGraphShowsYears(t *testing.T) {
+	const payments = `id_source,bank_source,id_destination,bank_destination,amount,date
+x,there,a,here,866107484,2024-11-18
+x,there,a,here,1,2024-11-29
+a,here,b,here,866107484,2024-12-30
+a,here,b,here,1,YEAR-01-02
+b,here,c,here,866107484,YEAR-03-08
+c,here,y,there,866107484,YEAR-03-09
+`
+	for year, want := range map[string]int{"2024": 0, "2025": 4} {
+		l, err := ledger.Read(ledger.DefaultRules().Itemized(), "here", banks,
+			ledger.File{Data: []byte("id,risk_score\na,0.5\nb,0.5\nc,0.5\n")},
+			ledger.File{Data: []byte(strings.ReplaceAll(payments, "YEAR", year))})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := Alone(l, banks, []float64{0.1})
+		g, years := r.graph(r.views(1)[0]), 0
+		for _, label := range g.Labels {
+			if label.Time && strings.Contains(label.Text, "202") {
+				years++
+			}
+		}
+		if len(g.Labels) != 8 || years != want {
+			t.Errorf("%s: %d labels have a year, want %d: %v", year, years, want, g.Labels)
+		}
+	}
+}

@@ -115,7 +115,6 @@ func TestCaseworkInBrowser(t *testing.T) {
 		v.Values("body", "window.print = () => e.dataset.printed = true") // a real print dialog would block the page
 		v.Click(second + "summary")
 		v.Click(second + "button.reported")
-		v.Click(first + "summary")
 		v.Click(first + ".print")
 		// Simulate the change event that fires late when a filter field loses focus.
 		v.Values("body", `e.querySelector("#filters").dispatchEvent(new Event("change"))`)
@@ -155,7 +154,6 @@ func TestCaseworkInBrowser(t *testing.T) {
 		v := open(t)
 		v.keyboard = true
 		v.expectUnloadWarning("false")
-		v.press(first + "summary")
 		v.press(first + "button.cleared")
 		v.press(first + "button.reported")
 		v.Expect("[aria-pressed=true]", "e.textContent", "reported")

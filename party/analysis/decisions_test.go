@@ -54,6 +54,7 @@ func TestPaymentsOfManyMonths(t *testing.T) {
 			Parameters: map[string]string{"covers": c.covers}}
 		r := newResult(run, l, []ledger.Score{{ID: "a", Final: 0.5}})
 		r.Freeze()
+		r.Labels = ledger.ReadJournal(ledger.File{Data: []byte("id,label\na,cleared\n")}, ledger.JournalFormat{}).Labels(l)
 		if !strings.Contains(string(r.html()), `<th scope="row">`+c.want+"</th>") {
 			t.Errorf("%v, covering %q: the page has no row for %s", c.dates, c.covers, c.want)
 		}

@@ -276,6 +276,9 @@ func (all verdicts) tally() (t Tallies) {
 // earnedView is the template data for the report's [Earned] section.
 type earnedView struct {
 	Earned
+	// Shown reports whether the page has the section. Until an alert has an outcome, there is
+	// nothing to compare. An unreadable month may have outcomes, so it is shown too.
+	Shown   bool
 	Current *Tallies // this month's tallies; nil if not recorded
 	Longest int      // length of the chart's longest bar, in alerts
 	// Chance reports whether chance could explain the difference between the reporting rates of
@@ -287,7 +290,10 @@ type earnedView struct {
 
 func (r *Result) earnedView() earnedView {
 	v := earnedView{Earned: r.Earned()}
+	hasOutcome := func(t Tally) bool { return t.Pending < t.Sum() }
+	v.Shown = slices.ContainsFunc([]Tally{v.Total.Both, v.Total.JointOnly, v.Total.LocalOnly}, hasOutcome)
 	for _, m := range v.Months {
+		v.Shown = v.Shown || m.State == stateDamaged
 		v.Current = m.Tallies
 		if m.Tallies != nil {
 			v.Longest = max(v.Longest, m.JointOnly.Sum(), m.LocalOnly.Sum(), 1)

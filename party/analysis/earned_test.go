@@ -221,6 +221,25 @@ func TestEarnedWithDamagedOrMissingFiles(t *testing.T) {
 	p.want(p.run("run-2026-01", "a", "a"), stateUnrecorded, "000 000 000")
 }
 
+// The page has the comparison, and links to it, once a compared alert has an outcome or a month is
+// unreadable.
+func TestComparisonNeedsAnOutcome(t *testing.T) {
+	p := newTestBank(t)
+	want := func(r *Result, shown bool) {
+		t.Helper()
+		page := string(r.html())
+		if strings.Contains(page, `id="earned"`) != shown || strings.Contains(page, `href="#earned"`) != shown {
+			t.Errorf("with %q: want the comparison: %v", p.labels, shown)
+		}
+	}
+	p.labels = "d,SAR"
+	want(p.run("run-2026-01", "abcd", "acbd"), false)
+	p.labels += " c,cleared"
+	want(p.run("run-2026-01", "abcd", "acbd"), true)
+	p.check(os.Truncate(filepath.Join(p.dir, "run-2026-01", FrozenFile), 9))
+	want(p.run("run-2026-02", "x", "x"), true)
+}
+
 func TestEarnedFollowsPreviousRuns(t *testing.T) {
 	p := newTestBank(t)
 	p.run("jan/here", "a", "a")

@@ -65,7 +65,7 @@ func TestReport(t *testing.T) {
 		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from other banks",
 		"c new 10.00 0.00 It received 10 from the customer a (score 0.80).", "Its joint score is withheld",
 		"1 only here, 2 only there, 3 with different amounts",
-		"withheld for that reason: 1.", "None 3 One 1 Two 0", "not recorded", "Reporting period 2026-Q4", "e3cb-f2d3",
+		"withheld for that reason: 1.", "None 3 One 1 Two 0", "Reporting period 2026-Q4", "e3cb-f2d3",
 		"Payments from outside are included with a score of 0",
 	} {
 		if !strings.Contains(text, want) {

@@ -97,11 +97,11 @@ func Draw(network Network) Graph {
 	for i, p := range layout.Nodes {
 		g.Nodes[i].Point = layered.Point{X: p.X, Y: math.Round(p.Y)}
 	}
-	widest := maxAmount(drawn)
+	widest, withYear := maxAmount(drawn), spansYears(drawn)
 	for i, l := range drawn {
 		width, time := 1.0, ""
 		if !l.faded() {
-			width, time = 1+5*l.Amount/widest, shortSpan(l.When)
+			width, time = 1+5*l.Amount/widest, shortSpan(l.When, withYear)
 		}
 		a := newArrow(layout.Routes[i], bendOf(edges[i], edges), width)
 		a.Faded = l.faded()

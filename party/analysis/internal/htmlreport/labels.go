@@ -90,19 +90,45 @@ func (a arrow) linesAt(p spot, down bool, placed []label) (lines []label) {
 	return lines
 }
 
-// shortSpan formats a time span for an arrow's label, as in "8–9 Mar" or "days 3–97".
-func shortSpan(s cases.Span) string {
+// spansYears reports whether the payments of links are dated in more than one calendar year.
+func spansYears(links []link) bool {
+	var all cases.Flow
+	for _, l := range links {
+		all.Add(l.Flow)
+	}
+	first, last, dated := datesOf(all.When)
+	return dated && first.Year() != last.Year()
+}
+
+// datesOf returns the first and last day of s. dated is false if s has only day or period numbers.
+func datesOf(s cases.Span) (first, last time.Time, dated bool) {
 	first, err := time.Parse(time.DateOnly, s.First())
-	last, _ := time.Parse(time.DateOnly, s.Last()) // same format as s.First
+	last, _ = time.Parse(time.DateOnly, s.Last()) // same format as s.First
+	return first, last, err == nil
+}
+
+// shortSpan formats a time span for an arrow's label, as in "8–9 Mar" or "days 3–97". If withYear
+// is set, dates include the year. The forms are short, since a label that does not fit between two
+// columns of nodes is omitted.
+func shortSpan(s cases.Span, withYear bool) string {
+	first, last, dated := datesOf(s)
+	year := ""
+	if withYear {
+		year = last.Format(" 2006")
+	}
 	switch {
-	case err != nil:
+	case !dated:
 		return strings.Replace(s.String(), " to ", "–", 1)
 	case first.Equal(last):
-		return first.Format("2 Jan")
-	case last.Sub(first) > 300*24*time.Hour:
-		return first.Format("Jan 2006") + "–" + last.Format("Jan 2006")
+		return first.Format("2 Jan") + year
+	case first.Year() != last.Year() && last.Sub(first) < 300*24*time.Hour:
+		return first.Format("1/2006") + "–" + last.Format("1/2006")
+	case first.Year() != last.Year():
+		return first.Format("2006") + "–" + last.Format("2006")
 	case first.Month() == last.Month():
-		return first.Format("2") + "–" + last.Format("2 Jan")
+		return first.Format("2") + "–" + last.Format("2 Jan") + year
+	case withYear:
+		return first.Format("Jan") + "–" + last.Format("Jan") + year
 	}
 	return first.Format("2 Jan") + "–" + last.Format("2 Jan")
 }
