@@ -282,6 +282,19 @@ func (r *Reader) Next() error {
 	return fmt.Errorf("%s:%d: %w", r.Name, r.Line, r.stop(errNoData))
 }
 
+// Peek returns the data rows among the next records, without consuming them, and reports whether
+// the table may have more. It looks at up to limit records, and at most about 4 MB. The rows are
+// not validated, so their widths may differ. The caller must not modify them.
+func (r *Reader) Peek(limit int) (rows [][]string, more bool) {
+	r.readAhead(limit)
+	for _, record := range r.ahead {
+		if record.err == nil && r.skipReason(record.Cells) == "" {
+			rows = append(rows, record.Cells)
+		}
+	}
+	return rows, !r.ended
+}
+
 func (r *Reader) stop(err error) error {
 	r.ended = true
 	return fmt.Errorf("%w; the rest of the file was not read", err)

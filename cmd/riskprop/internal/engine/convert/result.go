@@ -35,7 +35,10 @@ type ScoreList struct {
 	File    string `json:"file"`
 	IDs     int    `json:"ids"`     // number of distinct accounts in the file
 	Matched int    `json:"matched"` // number of those that are in an output folder
-	Column  string `json:"-"`       // quoted name of the score column; if empty, accounts get SuspectScore
+	Column  string `json:"-"`       // quoted name of the column with scores or flags, if there is one
+	// HasScores is false for a list of suspects, which get SuspectScore. If Column is set, it marks
+	// them, and the other accounts in the list get 0.
+	HasScores bool `json:"-"`
 }
 
 // LeftOut counts the rows excluded from scoring, by reason.
@@ -66,6 +69,7 @@ type Folder struct {
 	Bank                   string
 	Accounts, Transactions int
 	Record                 *Record
+	Suspects               []string // ids of the bank's accounts in a list of suspects
 }
 
 // result builds the Result after the folders have been written.
@@ -109,7 +113,8 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 		used[bank] = true
 		r.Dealt = r.Dealt || int(bank) < n.banks.numSynthetic
 		accounts, payments := n.accounts.count(bank, sums.payments)
-		r.Folders = append(r.Folders, Folder{n.banks.names[bank], accounts, payments, records[i]})
+		suspects := n.scores.suspectsAt(bank, n.accounts)
+		r.Folders = append(r.Folders, Folder{n.banks.names[bank], accounts, payments, records[i], suspects})
 	}
 	for _, a := range n.accounts.all {
 		r.Accounts++

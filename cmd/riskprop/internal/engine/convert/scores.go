@@ -13,6 +13,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // SuspectScore is the initial score of an account that [Job.Scores] lists without a score.
@@ -65,6 +66,7 @@ type scoreReader struct {
 	finder  *accountFinder
 	banks   *bankTable
 	written []uint32 // banks that get a folder
+	flags   bool     // see [sniff.ScoreListLayout.Flags]
 
 	unknown    map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
 	unmatched  tally                           // counts the accounts in unknown
@@ -74,16 +76,21 @@ type scoreReader struct {
 // begin reads the first row, locates the columns with its help, and adds it.
 func (r *scoreReader) begin(log Logger) error {
 	row := r.row
+	row.IsData = func(cells []string) bool { // an account may be named Total
+		isNamedLikeTotal := func(text string) bool { return tabular.IsCaption(text) && r.finder.has(text) }
+		return slices.ContainsFunc(cells, isNamedLikeTotal)
+	}
 	if err := row.Next(); err == io.EOF {
 		return fmt.Errorf("%s: no account is listed below the header %s: list one id on each line",
 			row.place(), ledger.QuoteAll(row.Header))
 	} else if err != nil {
 		return err
 	}
-	fields, guesses, err := sniff.ScoreListFields(row.Header, row.Row, r.finder.hasBank)
+	layout, err := sniff.DescribeScoreList(row.Table, r.finder.has, r.finder.hasBank)
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", row.Name, row.HeaderLine, err)
 	}
+	fields := layout.Fields
 	if r.banks.numSynthetic > 0 { // the payments name no banks to compare with
 		fields[columns.ListBank] = -1
 	}
@@ -97,9 +104,14 @@ func (r *scoreReader) begin(log Logger) error {
 		}
 	}
 	r.list.Column = row.Names[columns.ListScore]
-	if guesses != nil {
-		log.Warn("%s:%d is treated as a header, with %s: if that is right, name the columns account and score",
-			row.Name, row.HeaderLine, strings.Join(guesses, " and "))
+	r.flags = layout.Flags
+	if layout.Guesses != nil {
+		second := "score"
+		if r.flags {
+			second = "suspect"
+		}
+		log.Warn("%s:%d is treated as a header, with %s: if that is right, name the columns account and %s",
+			row.Name, row.HeaderLine, strings.Join(layout.Guesses, " and "), second)
 	}
 	if unused != nil && !row.has(columns.ListScore) {
 		log.Warn("%s: the columns %s are not used, so every listed account is a suspect: "+
@@ -120,10 +132,7 @@ func (r *scoreReader) add() {
 	if !row.blank(columns.ListBank) {
 		name.Bank = r.banks.nameOf(row.clean(columns.ListBank))
 	}
-	score := SuspectScore
-	if row.has(columns.ListScore) {
-		score = row.score()
-	}
+	score := r.score()
 	if row.failed {
 		return
 	}
@@ -148,6 +157,37 @@ func (r *scoreReader) add() {
 		row.fail(columns.ListScore, fmt.Sprintf("line %d gives the account %s the score %s (keep only one row)",
 			given.line, ledger.Quote(row.text(columns.ListID)), given.score))
 	}
+}
+
+// score returns the initial score that the current row gives its account.
+func (r *scoreReader) score() string {
+	row := r.row
+	if !row.has(columns.ListScore) {
+		return SuspectScore
+	}
+	x, err := tabular.ParseScore(row.text(columns.ListScore))
+	isNumber := err == nil
+	switch {
+	case !r.flags, isNumber && x != 0 && x != 1: // a column named "fraud" may hold probabilities
+		r.list.HasScores = true
+		return row.score()
+	case isNumber && x == 1, !isNumber && row.isPositive(columns.ListScore, row.labelIn(columns.ListScore)):
+		return SuspectScore
+	}
+	return "0"
+}
+
+// suspectsAt returns the ids of the suspects at bank, or nil if the list has scores.
+func (l *scoreList) suspectsAt(bank uint32, accounts *accountTable) (ids []string) {
+	if l == nil || l.HasScores {
+		return nil
+	}
+	for i, a := range accounts.all {
+		if a.bank == bank && l.byAccount[i].score == SuspectScore {
+			ids = append(ids, a.id)
+		}
+	}
+	return ids
 }
 
 // count counts the account that the current row names. Its index is 0 if it was not found.

@@ -2,9 +2,11 @@ package convert_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -87,7 +89,7 @@ func TestScoreLists(t *testing.T) {
 		{"Risk Score,Name,IBAN\n25 %,Smith,K2\n", scores{"south/K2": 0.25}, 1, ""},
 		{"node,probability\nK2,0.25\n", scores{"south/K2": 0.25}, 1, `"probability"`},
 		{"account,cleared\nK2,1\n", scores{"south/K2": 1}, 1, `"cleared"`},
-		{"id,suspect\nK2,1\nK1,0\n", scores{"south/K2": 1}, 2, `"suspect"`},
+		{"id,suspect\nK2,1\nK1,0\n", scores{"south/K2": 1}, 2, ""},
 		{"id,account_age,score\nK2,7,1\n", scores{"south/K2": 1}, 1, ""},
 		{"malory\nK2\n", scores{"south/K2": 1}, 1, `"malory"`},
 		{"nr,suspect,score\n7,K2,1\n", scores{"south/K2": 1}, 1, ""},
@@ -100,14 +102,31 @@ func TestScoreLists(t *testing.T) {
 		{"ACCT-9\nK2\nacct-9\n", scores{"south/K2": 1}, 2, `list.csv:1 ("ACCT-9")`},
 		{"account,bank\nK2,south\nK1,south\n", scores{"south/K2": 1}, 2, `list.csv:3 ("K1" at "south")`},
 		{"K2\nK4\n", scores{"south/K2": 1}, 2, `list.csv:2 ("K4" at "tiny")`},
+
+		// A column that marks the suspects is read, wherever it is and however it is spelled.
+		{"account,is_fraud,opened\nK2,1,2026-08-01\nK1,0,2019-03-12\n", scores{"south/K2": 1}, 2, `"is_fraud"`},
+		{"isSAR,node,balance\n0,K1,5\n1,K2,7\n", scores{"south/K2": 1}, 2, `"isSAR"`},
+		{"id,suspect,name\nK1,,Smith\nK2,x,Jones\n", scores{"south/K2": 1}, 2, ""},
+		{"account,is_mule\nK1,FALSE\nK2,TRUE\n", scores{"south/K2": 1}, 2, `"is_mule"`},
+		{"account,label,age\nK1,normal,3\nK2,fraud,4\n", scores{"south/K2": 1}, 2, `"label"`},
+		{"account,fraud\nK1,0\nK2,0.25\n", scores{"south/K2": 0.25}, 2, `"fraud"`},
+		{"account,is_fraud,age\n" + strings.Repeat("K2,1,3\n", 20_000) + "K1,0,4\n", scores{"south/K2": 1}, 2, `"is_fraud"`},
+
+		// Other columns of flags or numbers do not say who is a suspect.
+		{"account,active,name\nK1,0,Smith\nK2,1,Jones\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"active"`},
+		{"account,fraud_cases,age\nK1,0,3\nK2,2,4\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"fraud_cases"`},
+		{"account,label,age\nK1,,3\nK2,mule,4\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"label"`},
+		{"account,is_fraud,is_mule\nK2,1,1\n", scores{"south/K2": 1}, 1, `"is_mule"`},
+		{"account,valid\nK1,0\nK2,1\n", scores{"south/K2": 1}, 2, `"valid"`},
+		{"account,is_fraud,score\nK1,0,0.25\n", scores{"north/K1": 0.25}, 1, ""},
 	} {
 		o := withScores(t, plainMap, "", c.list)
 		if o.err != nil {
-			t.Errorf("%q: %v", c.list, o.err)
+			t.Errorf("%.99q: %v", c.list, o.err)
 			continue
 		}
 		if got := positiveScores(t); !maps.Equal(got, c.want) {
-			t.Errorf("%q gives %v, want %v", c.list, got, c.want)
+			t.Errorf("%.99q gives %v, want %v", c.list, got, c.want)
 		}
 		var summary struct{ Scores struct{ IDs, Matched int } }
 		if err := json.Unmarshal([]byte(o.stdout), &summary); err != nil {
@@ -129,28 +148,79 @@ func TestScoreLists(t *testing.T) {
 // Each error names the line. runWith checks that nothing is written.
 func TestRefusedScoreLists(t *testing.T) {
 	for list, want := range map[string]string{
-		"":                                   "list.csv: ",
-		"account\n":                          "list.csv:1: ",
-		"K1,0.5\nK2,95\n":                    "list.csv:2: ",
-		"K1,-0.5\n":                          "list.csv:1: ",
-		"K1,NaN\n":                           "list.csv:1: ",
-		"K1,High\n":                          "list.csv:1: ",
-		"account,risk\nK1,High\n":            "list.csv:2: ",
-		"account,is_mule\nK1,false\n":        "list.csv:2: ",
-		"account,score\nK1,0.5\nK2,\n":       "list.csv:3: ",
-		"account,score\n,0.5\n":              "list.csv:2: ",
-		"K1,0.5\nK2,1\nk1,0.6\n":             `list.csv:3: column "column 2": line 1 `,
-		"K1,0.5\nK9,1\nK9,0\n":               "list.csv:3: ",
-		"K1\n7\n":                            "list.csv:2: ",
-		"K1\n4.1E+17\n":                      "list.csv:2: ",
-		"K8\nK9\n":                           `list.csv:1 ("K8")`,
-		"K4\n":                               "--banks",
-		"K1,K2,mallory\n":                    "list.csv:1: ",
-		"score\n0.5\n":                       "list.csv:",
-		"account,old_score,new_score\n7,0,1": "list.csv:1: ",
+		"":                           "list.csv: ",
+		"account\n":                  "list.csv:1: ",
+		"K1,0.5\nK2,95\n":            "list.csv:2: ",
+		"K1,-0.5\n":                  "list.csv:1: ",
+		"K1,NaN\n":                   "list.csv:1: ",
+		"K1,High\n":                  "list.csv:1: ",
+		"account,risk\nK1,High\n":    "list.csv:2: ",
+		"account,active\nK1,false\n": "list.csv:2: ",
+		"account,is_mule,age\nK1,0,3\nK2,pending,4\n": `list.csv:3: column "is_mule"`,
+		"account,is_mule,age\nK1,0,3\nK1,1,4\n":       `list.csv:3: column "is_mule": line 2 `,
+		"account,not_fraud,age\nK1,0,3\nK2,1,4\n":     `list.csv:1: the column "not_fraud"`,
+		"account,fraud_2026\nK1,\nK2,x\n":             `list.csv:1: the column "fraud_2026"`,
+		"account,is_fraud,is_mule\nK1,0,1\nK2,1,0\n":  `"is_fraud" and "is_mule"`,
+		"account,score\nK1,0.5\nK2,\n":                "list.csv:3: ",
+		"account,score\n,0.5\n":                       "list.csv:2: ",
+		"K1,0.5\nK2,1\nk1,0.6\n":                      `list.csv:3: column "column 2": line 1 `,
+		"K1,0.5\nK9,1\nK9,0\n":                        "list.csv:3: ",
+		"K1\n7\n":                                     "list.csv:2: ",
+		"K1\n4.1E+17\n":                               "list.csv:2: ",
+		"K8\nK9\n":                                    `list.csv:1 ("K8")`,
+		"K4\n":                                        "--banks",
+		"K1,K2,mallory\n":                             "list.csv:1: ",
+		"score\n0.5\n":                                "list.csv:",
+		"account,old_score,new_score\n7,0,1":          "list.csv:1: ",
 	} {
 		if o := withScores(t, plainMap, "", list); o.err == nil || !strings.Contains(o.err.Error(), want) {
 			t.Errorf("%q: %v, want %q", list, o.err, want)
+		}
+	}
+}
+
+// The accounts are numbered from 1, so a row number can be mistaken for one.
+func TestRowNumbersInScoreLists(t *testing.T) {
+	for _, c := range []struct {
+		list    string
+		want    string // accounts.csv without the accounts that start at 0; empty if the list is refused
+		message string // in the error, or else in a warning
+	}{
+		{"id,customer_id,risk_score\n1,7,0.9\n2,9,0.7\n", "", `"id" and "customer_id"`},
+		{"#,wallet\n1,7\n2,9\n", "", `"#" and "wallet"`},
+		{"case,client\n1,7\n", "", `"case" and "client"`},
+		{"id,holder\n1,Acme\n2,9\n", "", `"id" and "holder"`},
+		{"id,holder,score\n1,ACME LTD,1\n2,Birch,1\n", "1,1 2,1", `the ids under "id"`},
+		{"id,age,score\n1,7,1\n2,9,1\n", "1,1 2,1", `the ids under "id"`},
+		{"id,customer_id,score\n9,1,1\n7,2,1\n", "7,1 9,1", `the ids under "id"`},
+		{"id,customer_id,score\n1,1,1\n2,2,1\n", "1,1 2,1", `the ids under "id"`},
+		{"alert_id,holder,probability\n501,Acme,0.5\n", "Acme,0.5", `the ids under "holder"`},
+		{"id,customer_no\n501,7\n577,9\n", "7,1 9,1", `the ids under "customer_no"`},
+		{"id,account_number\n1,7\n2,9\n", "7,1 9,1", `"id" are not used`},
+		{"index,account\n0,7\n1,9\n", "7,1 9,1", `"index" are not used`},
+		{"account,case_no\n7,501\n", "7,1", `"case_no" are not used`},
+		{"id,score\n1,0.5\n2,1\n", "1,0.5 2,1", ""},
+		{"id\n1\n2\n", "1,1 2,1", ""},
+	} {
+		t.Chdir(t.TempDir())
+		write(t, "map.yaml", "version: 1\ntransactions: {source: from, destination: to, amount: amount}\n")
+		write(t, "t.csv", "from,to,amount\n1,2,5\n7,9,5\n9,Acme,5\n")
+		write(t, "list.csv", c.list)
+		o := runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Scores: []string{"list.csv"},
+			Files: []string{"t.csv"}})
+		if c.want == "" {
+			o.wantProblem(t, c.message)
+			continue
+		}
+		o.wantSuccess(t)
+		var got []string
+		for id, score := range positiveScores(t) {
+			got = append(got, fmt.Sprint(strings.TrimPrefix(id, "a/"), ",", score))
+		}
+		slices.Sort(got)
+		warned := strings.Contains(o.stderr, "warning")
+		if strings.Join(got, " ") != c.want || warned != (c.message != "") || !strings.Contains(o.stderr, c.message) {
+			t.Errorf("%q gives %q, want %s and the warning %q:\n%s", c.list, got, c.want, c.message, o.stderr)
 		}
 	}
 }

@@ -1,12 +1,12 @@
 package sniff
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -30,75 +30,147 @@ func ScoreListOptions(isAccount func(string) bool) tabular.Options {
 // NamesScore reports whether a column name suggests a score.
 func NamesScore(name string) bool { return scoreRole.fits(tabular.Fold(name)) }
 
-// ScoreListFields locates the columns [columns.ListID], [columns.ListBank] and [columns.ListScore]
-// of a list of suspects or scores, given its header and first row. A missing column has the index
-// -1. isBank reports whether a cell identifies a bank in the payments. guesses describes each
-// choice that the header does not confirm.
+// ScoreListLayout describes the columns of a list of suspects or scores.
+type ScoreListLayout struct {
+	// Fields holds the field of [columns.ListID], [columns.ListBank] and [columns.ListScore]. A
+	// missing column has the index -1.
+	Fields  []int
+	Flags   bool     // the score column marks the suspects with values such as 1 and 0, or yes and no
+	Guesses []string // a description of each choice that the header does not confirm
+}
+
+// DescribeScoreList locates the columns of a list of suspects or scores. t must be at its first
+// row, and stays there. isAccount and isBank report whether a cell identifies an account or a bank
+// in the payments.
 //
 // Columns are chosen by name if possible. Otherwise the bank is recognized by its value, the id is
 // the first remaining column, and the score is the only one that remains after that.
-func ScoreListFields(header, row []string, isBank func(string) bool) (fields []int, guesses []string, err error) {
-	headerless := header[0] == "column 1"
-	var free []int // fields without a role, except those left by a leading or trailing delimiter
-	for field, name := range header {
-		if name != "" && (!headerless || row[field] != "") {
-			free = append(free, field)
-		}
-	}
-	fields = []int{columns.ListID: -1, columns.ListBank: -1, columns.ListScore: -1}
-	var ambiguous error
-	// assign gives column the free field that passes test, unless it has one already.
-	assign := func(column int, test func(name, value string) bool) {
-		found := slices.DeleteFunc(slices.Clone(free), func(field int) bool {
-			return !test(tabular.Fold(header[field]), row[field])
-		})
-		if fields[column] >= 0 || len(found) == 0 {
-			return
-		}
-		if len(found) > 1 && ambiguous == nil {
-			ambiguous = fmt.Errorf("cannot choose between the columns %s and %s: remove one, "+
-				"or name the right ones account, score and bank",
-				ledger.Quote(header[found[0]]), ledger.Quote(header[found[1]]))
-		}
-		fields[column] = found[0]
-		free = slices.DeleteFunc(free, func(field int) bool { return field == found[0] })
+func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (ScoreListLayout, error) {
+	l := &listSniffer{free: sampleList(t), headerless: t.Header[0] == "column 1"}
+	if l.headerless { // drop the field left by a leading or trailing delimiter
+		l.free = slices.DeleteFunc(l.free, func(c *listColumn) bool { return c.values[0] == "" })
 	}
 	documented := []string{columns.ListID: "account", columns.ListBank: "bank", columns.ListScore: "score"}
 	for column, want := range documented {
-		assign(column, func(name, _ string) bool { return name == want })
+		l.assign(column, func(c *listColumn) bool { return c.folded == want })
 	}
-	assign(columns.ListScore, func(name, _ string) bool { return name == "riskscore" })
-	assign(columns.ListScore, func(name, _ string) bool { return scoreRole.fits(name) && len(header) > 1 })
-	assign(columns.ListID, func(name, value string) bool {
-		namesAccounts := accountRole.fits(name) && accountRole.whole(name)
-		return namesAccounts || (strings.TrimSuffix(name, "s") == "suspect" && !isFlag(value))
+	several := len(t.Header) > 1
+	l.assign(columns.ListScore, func(c *listColumn) bool { return c.folded == "riskscore" })
+	l.assign(columns.ListScore, func(c *listColumn) bool { return several && scoreRole.fits(c.folded) })
+	l.assign(columns.ListID, (*listColumn).namesAccounts)
+	confirmed := l.chosen[columns.ListID] != nil
+	l.assign(columns.ListID, func(c *listColumn) bool { return c.folded == "id" })
+	l.assign(columns.ListID, func(c *listColumn) bool { return holderRole.fits(c.folded) })
+	l.assign(columns.ListBank, func(c *listColumn) bool {
+		return several && isBank(c.values[0]) && !isNumber(c.values[0])
 	})
-	assign(columns.ListID, func(name, _ string) bool { return name == "id" })
-	assign(columns.ListID, func(name, _ string) bool { return holderRole.fits(name) })
-	assign(columns.ListBank, func(_, value string) bool { return len(header) > 1 && isBank(value) && !isNumber(value) })
-	assign(columns.ListBank, func(name, _ string) bool { return listBankRole.fits(name) })
-	if fields[columns.ListID] < 0 {
-		if len(free) == 0 {
-			return nil, nil, errors.New("no column has the account ids: add one, and name it account")
-		}
-		fields[columns.ListID], free = free[0], free[1:]
-		guesses = append(guesses, "the ids under "+ledger.Quote(header[fields[columns.ListID]]))
+	l.assign(columns.ListBank, func(c *listColumn) bool { return listBankRole.fits(c.folded) })
+	scoreIsNamed := l.chosen[columns.ListScore] != nil
+	l.assign(columns.ListScore, func(c *listColumn) bool { return several && c.marksSuspects() })
+	if !confirmed {
+		l.guessID(isAccount)
 	}
-	if headerless && len(free) > 1 {
-		return nil, nil, errors.New("the list has too many columns to do without a header: " +
+	if !scoreIsNamed {
+		l.guessScore()
+	}
+	return l.layout(), l.err
+}
+
+// listSniffer assigns roles to the columns of a list of suspects or scores.
+type listSniffer struct {
+	headerless bool
+	free       []*listColumn                      // columns without a role
+	chosen     [columns.ListScore + 1]*listColumn // column of each role; nil if there is none
+	guesses    []string
+	err        error // first reason to refuse the list
+}
+
+// assign gives role the free column that passes test, unless it has one already.
+func (l *listSniffer) assign(role int, test func(*listColumn) bool) {
+	found := slices.DeleteFunc(slices.Clone(l.free), func(c *listColumn) bool { return !test(c) })
+	if l.chosen[role] != nil || len(found) == 0 {
+		return
+	}
+	if len(found) > 1 {
+		l.refuse("cannot choose between the columns %s and %s: remove one, "+
+			"or name the right ones account, score and bank", ledger.Quote(found[0].name), ledger.Quote(found[1].name))
+	}
+	l.take(role, found[0])
+}
+
+func (l *listSniffer) take(role int, c *listColumn) {
+	l.chosen[role] = c
+	l.free = slices.DeleteFunc(l.free, func(other *listColumn) bool { return other == c })
+}
+
+func (l *listSniffer) refuse(format string, args ...any) {
+	l.err = cmp.Or(l.err, fmt.Errorf(format, args...))
+}
+
+// guessID settles the id column if no name confirms it. A column named id, or the first one, may
+// only number the rows, and low numbers may match accounts by chance. The choice is therefore
+// checked against the other columns.
+func (l *listSniffer) guessID(isAccount func(string) bool) {
+	unsure := l.chosen[columns.ListID] == nil
+	if unsure && len(l.free) == 0 {
+		l.refuse("no column has the account ids: add one, and name it account")
+		return
+	}
+	if unsure {
+		l.take(columns.ListID, l.free[0])
+	}
+	id := l.chosen[columns.ListID]
+	rival := slices.IndexFunc(l.free, func(c *listColumn) bool { return !l.headerless && c.rivals(id, isAccount) })
+	switch {
+	case rival >= 0 && !slices.ContainsFunc(id.values, isAccount):
+		l.take(columns.ListID, l.free[rival])
+		unsure = true
+	case rival >= 0 && id.countsRows():
+		l.refuse("the columns %s and %s both match accounts, but the first seems to number the rows: "+
+			"name the right one account", ledger.Quote(id.name), ledger.Quote(l.free[rival].name))
+	case len(l.free) > 0 && id.all(isDigits):
+		unsure = true
+	}
+	if unsure {
+		l.guesses = append(l.guesses, "the ids under "+ledger.Quote(l.chosen[columns.ListID].name))
+	}
+}
+
+// guessScore settles the score column if no name suggests a score. Ignoring a column of flags or
+// larger numbers would turn the accounts that it clears into suspects. So the only remaining column
+// is taken even if its values will be refused, and doubtful flags are never ignored.
+func (l *listSniffer) guessScore() {
+	if l.headerless && len(l.free) > 1 {
+		l.refuse("the list has too many columns to do without a header: " +
 			"list one id on each line, or add a header with the names account, score and bank")
 	}
-	// A column of flags or larger numbers is taken as the score too, so that it is refused.
-	// Ignoring it would turn the accounts that it clears into suspects.
-	if fields[columns.ListScore] < 0 && len(free) == 1 {
-		value := row[free[0]]
-		if _, err := tabular.ParseScore(value); err == nil || isFlag(value) || headerless {
-			fields[columns.ListScore] = free[0]
-			guesses = append(guesses, "the scores under "+ledger.Quote(header[free[0]]))
-		}
+	if len(l.free) == 1 {
+		l.assign(columns.ListScore, func(c *listColumn) bool {
+			_, err := tabular.ParseScore(c.values[0])
+			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey())
+		})
 	}
-	if headerless {
-		guesses = nil // the order of the columns is documented
+	score, doubtful := l.chosen[columns.ListScore], slices.IndexFunc(l.free, (*listColumn).mayMarkSuspects)
+	switch {
+	case score == nil && doubtful >= 0:
+		l.refuse("the column %s may say who is a suspect: if it marks them with 1 or yes, name it suspect; "+
+			"if all accounts are suspects, remove it", ledger.Quote(l.free[doubtful].name))
+	case score == nil, score.folded == "suspect":
+	case namesSuspicion(score.folded):
+		l.guesses = append(l.guesses, "the suspects marked under "+ledger.Quote(score.name))
+	default:
+		l.guesses = append(l.guesses, "the scores under "+ledger.Quote(score.name))
 	}
-	return fields, guesses, ambiguous
+}
+
+func (l *listSniffer) layout() (layout ScoreListLayout) {
+	for _, c := range l.chosen {
+		layout.Fields = append(layout.Fields, cmp.Or(c, &listColumn{field: -1}).field)
+	}
+	score := l.chosen[columns.ListScore]
+	layout.Flags = score != nil && namesSuspicion(score.folded)
+	if !l.headerless { // without a header, the order of the columns is documented
+		layout.Guesses = l.guesses
+	}
+	return layout
 }
