@@ -172,6 +172,8 @@ func (r *reader) readAccounts(f Input, open opener) error {
 	if err != nil {
 		return err
 	}
+	// The text in a row_type column only keeps an account named Total from being skipped as a total.
+	t.ignored = slices.DeleteFunc(t.ignored, func(name string) bool { return name == "row_type" })
 	var lines idtable.Table
 	err = eachParsed(t, r.batch, r.parseAccount, func(a *accountRow) error {
 		if a.placeholder {

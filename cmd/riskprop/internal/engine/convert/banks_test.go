@@ -1,6 +1,10 @@
 package convert_test
 
-import "testing"
+import (
+	"maps"
+	"strings"
+	"testing"
+)
 
 const (
 	nlA, nlB, nlOther = "NL01AAAA0000000001", "NL02BBBB0000000002", "NL03ZZZZ0000000003"
@@ -71,4 +75,34 @@ func TestIdentifierSpellings(t *testing.T) {
 		{name: "dummy", rows: "00000000,,1,,2", want: "00000000,a,1,a,2,0,", warning: "t1.csv:2"},
 		{name: "listed dummy", mapping: "missing: [00000000]", rows: "00000000,,1,,2", want: fromNobody},
 	})
+}
+
+// The draft unites a bank's spellings. Without that, prepare warns if both get a folder, and refuses
+// folders that no run could read.
+func TestBankInTwoSpellings(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "t.csv", "payer,payer_bank,payee,payee_bank,amount\n"+
+		"A1,North,B1,south,40\nB1,south,C1,west,39\nC1,west,A2,NORTH,38\nA3,North,B2,south,5\nB2,south,C2,west,4\n"+
+		"A1,North,A2,NORTH,3\nC2,west,A3,North,2\n")
+	write(t, "list.csv", "A2\n")
+	draft := runWith(t, Options{Suggest: true, Files: []string{"t.csv"}})
+	draft.wantSuccess(t)
+	write(t, "draft.yaml", draft.stdout)
+	options := Options{Map: "draft.yaml", Out: "out", Banks: 4, Scores: []string{"list.csv"}, Files: []string{"t.csv"}}
+	o := runWith(t, options)
+	o.wantSuccess(t)
+	if got, want := positiveScores(t), map[string]float64{"North/A2": 1}; !maps.Equal(got, want) || o.stderr != "" {
+		t.Errorf("got %v, want %v:\n%s", got, want, o.stderr)
+	}
+
+	write(t, "bare.yaml", "version: 1\ntransactions: {source: payer, source_bank: payer_bank, "+
+		"destination: payee, destination_bank: payee_bank, amount: amount}\n")
+	options = Options{Map: "bare.yaml", Out: "three", Banks: 3, Files: []string{"t.csv"}}
+	runWith(t, options).wantProblem(t, `"North" and "NORTH"`)
+	options.Bank = "North"
+	runWith(t, options).wantProblem(t, `"North" and "NORTH"`)
+	options.Bank = "west" // neither spelling gets a folder
+	if o := runWith(t, options); o.err != nil || !strings.Contains(o.stderr, `"North" and "NORTH"`) {
+		t.Errorf("%v\n%s", o.err, o.stderr)
+	}
 }

@@ -45,6 +45,7 @@
 package convert
 
 import (
+	"cmp"
 	"context"
 	"math/big"
 	"runtime/debug"
@@ -64,6 +65,7 @@ type Job struct {
 	Bank     string // bank that exported the tables; empty if they cover several banks
 	Banks    int    // maximum number of banks to write if Bank is empty; at least 1
 	Out      string // output folder, with one subfolder per bank
+	Stage    string // if not empty, the subfolders are written here, and the caller moves them to Out
 	Previous string // last month's output folder, for comparison; may be empty
 	Days     bool   // add up payments by day instead of by period
 	Serial   bool   // parse sequentially, as a reference for tests
@@ -128,13 +130,20 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
+	n.checkBankSpellings(banks, sums, problems)
+	if problems.Count > 0 {
+		return nil, &InputError{problems}
+	}
 	folders := folderWriter{
 		mapping: n.mapping, banks: n.banks, accounts: n.accounts, kinds: n.kinds, sums: sums, scores: n.scores,
 		withAdjacent: n.journal.totals.outcomes[outcomeOutside].rows > 0,
 		withLabels:   n.layouts.hasColumn(columns.Label) || n.mapping.Accounts.Label != "",
 	}
 	writing := progress{job.Progress, "writing " + job.Out, readingShare, 100}
-	if err := folders.write(job.Out, banks, records, writing); err != nil {
+	if err := folders.checkUnused(job.Out, banks); err != nil {
+		return nil, err
+	}
+	if err := folders.write(cmp.Or(job.Stage, job.Out), banks, records, writing); err != nil {
 		return nil, err
 	}
 	result := n.result(banks, records, sums)

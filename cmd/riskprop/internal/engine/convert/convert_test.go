@@ -416,22 +416,22 @@ func TestBankNames(t *testing.T) {
 	prepare(t, plainMap, header+"1,A,2,INGBNL2A,3,2026-10-01\n").wantProblem(t,
 		`no account belongs to bank a: the tables name the banks "A", "INGBNL2A"; map its code to its name under banks`)
 
-	// The unmapped name "A" does not match bank a, but an empty bank column does.
-	const others = header + "1,A,2,INGBNL2A,3,2026-10-01\n"
-	o := prepare(t, plainMap, others+"1,A,2,,3,2026-10-01\n")
+	// The unmapped name "Z" does not match bank a, but an empty bank column does.
+	const others = header + "1,Z,2,INGBNL2A,3,2026-10-01\n"
+	o := prepare(t, plainMap, others+"1,Z,2,,3,2026-10-01\n")
 	o.wantSuccess(t)
 	if !strings.Contains(o.stdout, "Rows skipped: 1 (between other banks).") ||
-		!strings.Contains(o.stderr, `payments between other banks: if one of the names "A", "INGBNL2A" means a, map it under banks`) {
+		!strings.Contains(o.stderr, `payments between other banks: if one of the names "Z", "INGBNL2A" means a, map it under banks`) {
 		t.Errorf("%s%s", o.stdout, o.stderr)
 	}
 	// Rows that add up to one payment are counted separately. A row skipped for another reason is
 	// not included.
-	o = prepare(t, plainMap, others+"1,A,2,INGBNL2A,4,2026-10-01\n1,A,2,,3,2026-10-01\n2,,2,,3,2026-10-01\n")
+	o = prepare(t, plainMap, others+"1,Z,2,INGBNL2A,4,2026-10-01\n1,Z,2,,3,2026-10-01\n2,,2,,3,2026-10-01\n")
 	if !strings.Contains(o.stdout, "Rows skipped: 2 (between other banks).") {
 		t.Errorf("%s%s", o.stdout, o.stderr)
 	}
 	prepare(t, plainMap+"accounts: {id: id}\n", others, "id\n1\n").wantProblem(t,
-		`no payment involves bank a: the tables name the banks "A", "INGBNL2A"; map its code to its name under banks`)
+		`no payment involves bank a: the tables name the banks "Z", "INGBNL2A"; map its code to its name under banks`)
 
 	write(t, "t2.csv", header+"1,Bank 1,2,b,3,2026-10-01\n")
 	options := Options{Map: "map.yaml", Out: "new", Banks: 3, Files: []string{"t2.csv"}}

@@ -15,7 +15,8 @@ type findings struct {
 	droppedPayers, droppedPayees                       tally // counterparties ignored in cash rows
 	unbooked, unmarkedReversals, unconverted           tally
 	movedToUTC, unreadZone, groupedIDs                 tally
-	reversedStatus, twinIDs                            tally
+	reversedStatus, twinIDs, mixedCaseIDs              tally
+	similarBanks                                       tally
 
 	subaccounts bool // an id such as 41.1 was seen, so 41.0 may be a subaccount rather than a float
 }

@@ -49,9 +49,9 @@ func FuzzPrepare(f *testing.F) {
 			t.Fatal(err)
 		}
 		_, err = input.Read(ledger.DefaultRules(), "a", []string{"a", "b"})
-		// prepare does not treat "A" or "B" as member a or b. The party rejects these spellings and
+		// prepare cannot know that "B" means the member b. The party rejects this spelling and
 		// explains the fix.
-		if err != nil && !strings.Contains(err.Error(), "in the consortium: use the same spelling") {
+		if err != nil && !strings.Contains(err.Error(), "is spelled b in the consortium") {
 			t.Errorf("%q gives files that are refused: %v", table, err)
 		}
 	})

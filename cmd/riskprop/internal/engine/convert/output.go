@@ -40,18 +40,25 @@ type folderWriter struct {
 	scored atomic.Bool // an initial score above 0 was written
 }
 
+// checkUnused returns an error unless each bank's folder under dir is missing or empty.
+func (f *folderWriter) checkUnused(dir string, banks []uint32) error {
+	for _, bank := range banks {
+		path := filepath.Join(dir, f.banks.names[bank])
+		_ = disk.Sweep(path) // on failure, the check below rejects the non-empty folder
+		entries, err := os.ReadDir(path)
+		if len(entries) > 0 || (err != nil && !errors.Is(err, os.ErrNotExist)) {
+			return fmt.Errorf("%s already exists: move it away, or choose another folder with --out", path)
+		}
+	}
+	return nil
+}
+
 // write writes a folder under dir for each bank, or none on error. records[i] belongs to banks[i].
 func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all progress) error {
 	var list []disk.File
 	for i, bank := range banks {
 		name := f.banks.names[bank]
 		step := all.part(all.activity, i, len(banks))
-		_ = disk.Sweep(filepath.Join(dir, name)) // on failure, the check below rejects the non-empty folder
-		entries, err := os.ReadDir(filepath.Join(dir, name))
-		if len(entries) > 0 || (err != nil && !errors.Is(err, os.ErrNotExist)) {
-			return fmt.Errorf("%s already exists: move it away, or choose another folder with --out",
-				filepath.Join(dir, name))
-		}
 		add := func(file string, text func(io.Writer) error) {
 			list = append(list, disk.File{Path: filepath.Join(name, file), Text: text})
 		}
@@ -124,6 +131,10 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 	if f.mapping.Accounts.OwnFunds != "" {
 		header = append(header, "own_funds")
 	}
+	width := len(header)
+	if slices.ContainsFunc(f.accounts.list, func(a account) bool { return a.bank == bank && f.resemblesTotal(a) }) {
+		header = append(header, "row_type")
+	}
 	medians := f.medianRatios(bank)
 	return writeTable(to, header, len(f.accounts.list), nil, func(w *tabular.Writer, from, to int) {
 		for i, a := range f.accounts.list[from:to] {
@@ -146,10 +157,22 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 			if !f.scored.Load() && scoreValue(l.score) > 0 {
 				f.scored.Store(true)
 			}
-			row := []string{a.id, l.score, l.funds}
+			row := []string{a.id, l.score, l.funds, ""}
+			row[width] = "account"
 			w.Write(row[:len(header)]...)
 		}
 	})
+}
+
+// resemblesTotal reports whether a's row in accounts.csv needs a cell of text. Readers skip a row
+// that has only numbers and a caption such as "Total".
+//
+// The exception is an account that receives no money, in one bank's export without a list of
+// scores. A party accepts that folder, and monthly can recover a stored month only if the export
+// yields the same data again.
+func (f *folderWriter) resemblesTotal(a account) bool {
+	mayBeStored := f.banks.own != "" && f.scores == nil && a.cash+a.income == 0
+	return !mayBeStored && tabular.IsCaption(a.id)
 }
 
 // scoreValue returns the number that score represents.

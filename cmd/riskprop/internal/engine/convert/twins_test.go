@@ -2,6 +2,7 @@ package convert_test
 
 import (
 	"maps"
+	"os"
 	"strings"
 	"testing"
 )
@@ -53,4 +54,33 @@ func TestTwinsOfStoredMonthsAreUnchanged(t *testing.T) {
 		wantSuccess(t)
 	wantFile(t, "a/accounts.csv", "id,risk_score\nAC1,0.5\n")
 	wantFile(t, "a/transactions.csv", transactions+"ac1,a,AC1,a,2,0,\nAC1,a,X1,b,9,0,\nac1,a,x1,b,3,0,\n")
+}
+
+// Ids in mixed case may be case-sensitive, so they stay two accounts, and a warning names the pair.
+func TestMixedCaseIDs(t *testing.T) {
+	for _, c := range []struct {
+		payee, payer, payerBank string
+		warned                  bool
+	}{
+		{"Sav-1", "SAV-1", "a", true}, {"sav-1", "Sav-1", "a", true}, {"Sav-1", "sAv-1", "a", true},
+		{"müller", "MÜLLER", "a", true}, {"Sav-1", "SAV-1", "b", false}, {"Sav-1", "Sav-2", "a", false},
+	} {
+		o := prepare(t, plainMap, header+"x,b,"+c.payee+",a,5,2026-10-01\n"+c.payer+","+c.payerBank+",y,a,4,2026-10-01\n")
+		o.wantSuccess(t)
+		if warned := strings.Contains(o.stderr, `"`+c.payee+`" and "`+c.payer+`"`); warned != c.warned {
+			t.Errorf("%+v:\n%s", c, o.stderr)
+		}
+		if scores, err := os.ReadFile("out/a/accounts.csv"); err != nil || !strings.Contains(string(scores), c.payee) {
+			t.Errorf("%+v: %s, %v", c, scores, err)
+		}
+	}
+}
+
+// An account named like a total gets a cell of text, unless release 0.7.0 could have stored a month
+// without it.
+func TestAccountNamedTotal(t *testing.T) {
+	prepare(t, plainMap, header+"x,a,Total,a,5,2026-10-01\n").wantSuccess(t)
+	wantFile(t, "a/accounts.csv", "id,risk_score,row_type\nx,0.000000,account\nTotal,0.000000,account\n")
+	prepare(t, plainMap, header+"Total,a,x,a,5,2026-10-01\n").wantSuccess(t)
+	wantFile(t, "a/accounts.csv", "id,risk_score\nTotal,0.000000\nx,0.000000\n")
 }

@@ -3,6 +3,7 @@ package sniff
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/party/ledger"
@@ -52,7 +53,8 @@ func (d *draft) banks(sides []*profile, own string) {
 }
 
 // folderNames drafts the "banks" key for a multi-bank file if any bank name, such as "First
-// National", is not a valid folder name. It reports whether it did so.
+// National", is not a valid folder name, or is another spelling of a more frequent name. It reports
+// whether it did so.
 func (d *draft) folderNames() bool {
 	counts := make(map[string]int)
 	for _, c := range d.columns {
@@ -63,15 +65,22 @@ func (d *draft) folderNames() bool {
 		}
 	}
 	invalid := mostFrequent(counts, func(text string) bool { return schema.ValidateName(text) != nil })
-	if len(invalid) == 0 {
+	names := make(map[string]string) // folder for each normalized bank name, shared by variant spellings
+	var variants []string
+	for _, valid := range mostFrequent(counts, func(text string) bool { return schema.ValidateName(text) == nil }) {
+		// Punctuation can distinguish codes such as 1-11 and 11-1.
+		first := names[tabular.Fold(valid)]
+		if first == "" {
+			names[tabular.Fold(valid)] = valid
+		} else if strings.EqualFold(first, valid) || !hasDigit(valid) {
+			variants = append(variants, valid)
+		}
+	}
+	if len(invalid)+len(variants) == 0 {
 		return false
 	}
 	d.add("banks:", "the names of their folders; give two spellings of one bank the same name")
-	names := make(map[string]string) // folder for each normalized bank name, shared by variant spellings
-	for _, valid := range mostFrequent(counts, func(text string) bool { return schema.ValidateName(text) == nil }) {
-		names[tabular.Fold(valid)] = valid
-	}
-	for i, text := range invalid {
+	for i, text := range append(invalid, variants...) {
 		folded := tabular.Fold(text)
 		if names[folded] == "" {
 			name := folded

@@ -1,0 +1,82 @@
+package convert
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// findMixedCase counts the pairs of ids that differ only in case but remain two accounts, such as
+// Sav-1 and SAV-1. They are not merged as twins are, since some ids are case-sensitive.
+func (n *network) findMixedCase() {
+	isMixed := func(a account) bool {
+		upper := strings.ToUpper(a.id)
+		return upper != a.id && upper != cell.CanonicalID(a.id)
+	}
+	if !slices.ContainsFunc(n.accounts.list, isMixed) {
+		return
+	}
+	first := newIndex() // first account with each upper-case id
+	for i, a := range n.accounts.all {
+		k := n.banks.respelled(a, strings.ToUpper(a.id))
+		other := first.get(k)
+		if other == 0 {
+			first.add(k, i)
+		} else if b := n.accounts.list[other]; cell.CanonicalID(a.id) != cell.CanonicalID(b.id) {
+			n.findings.mixedCaseIDs.addAt("the form " + ledger.Quote(b.id) + " and " + ledger.Quote(a.id))
+		}
+	}
+}
+
+// checkBankSpellings looks for banks whose names differ only in case, spacing or punctuation.
+// written lists the banks that get a folder. A party refuses another spelling of a member's name,
+// so it is a problem if only one of the two gets a folder. Any other pair is a finding, except
+// under an invitation, which has already resolved the members' names.
+func (n *network) checkBankSpellings(written []uint32, sums *periodSums, problems *ledger.Problems) {
+	var members []string
+	for _, bank := range written {
+		members = append(members, n.banks.names[bank])
+	}
+	others := slices.DeleteFunc(slices.Clone(n.banks.names), func(name string) bool {
+		return name == config.OutsideBank || slices.Contains(members, name)
+	})
+	named := sync.OnceValue(func() map[string]bool { return n.namedBanks(sums) })
+	first := make(map[string]string) // first spelling of each name; a member's if there is one
+	for _, name := range slices.Concat(members, others, []string{config.OutsideBank}) {
+		folded := tabular.Fold(name)
+		other, seen := first[folded]
+		switch {
+		case !seen:
+			first[folded] = name
+		case !named()[name]:
+		case slices.Contains(members, other) && !slices.Contains(members, name):
+			problems.Addf("the banks %s and %s are spelled too much alike for a run: under banks in the mapping, "+
+				"give them the same name if they are one bank, and distinct names if not",
+				ledger.Quote(other), ledger.Quote(name))
+		case n.month == "":
+			n.findings.similarBanks.addAt("the form " + ledger.Quote(other) + " and " + ledger.Quote(name))
+		}
+	}
+}
+
+// namedBanks returns the set of bank names in the transfers of sums.
+func (n *network) namedBanks(sums *periodSums) map[string]bool {
+	named := make(map[string]bool)
+	for _, payments := range [][]payment{sums.payments, sums.margin} {
+		for _, p := range payments {
+			switch {
+			case p.source > 0 && p.destination > 0:
+				named[n.banks.names[n.accounts.bankAt[p.source]]] = true
+				named[n.banks.names[n.accounts.bankAt[p.destination]]] = true
+			case p.source == 0 && p.flags&notCash != 0:
+				named[config.OutsideBank] = true
+			}
+		}
+	}
+	return named
+}
