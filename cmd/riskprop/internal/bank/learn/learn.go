@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -17,7 +16,6 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
@@ -65,10 +63,6 @@ func (o Options) learns() bool { return o.Out != "" || o.SaveModel != "" || o.Sa
 
 // Trains reports whether the options make the command train a model.
 func (o Options) Trains() bool { return o.learns() && o.Model == "" }
-
-// largeFile is the size, in bytes, at which a transactions file makes readMonth increase the
-// frequency of garbage collection.
-const largeFile = 50 << 20
 
 // Run executes the learn command. If one of the requested files cannot be written, it removes the
 // others.
@@ -152,14 +146,7 @@ func (o Options) checkOutputs(out disk.Output) error {
 // readMonth loads one month's data from dir and computes its features.
 func readMonth(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (ledger.Files, *learn.Features, error) {
 	u.Show("  reading %s …", dir)
-	input, err := config.ReadBank(string(dir))
-	if err != nil {
-		return input, nil, err
-	}
-	if _, content := input.Transactions.Open(); content.Size() >= largeFile {
-		debug.SetGCPercent(20)
-	}
-	features, err := cache.Reader{Progress: u.ShowReading}.Features(ctx, input, bank)
+	input, features, err := folders.Features(ctx, u, string(dir), bank)
 	if err != nil {
 		return input, nil, err
 	}

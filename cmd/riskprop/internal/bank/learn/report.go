@@ -167,9 +167,7 @@ func (m *model) say(u *ui.UI) {
 	if m.Reported < 15 {
 		u.Say("With only %d reported accounts, all these figures are rough.", m.Reported)
 	}
-	if m.Quality.AUC < 0.6 {
-		u.Warn("the model is hardly better than chance: its scores add little to the reports themselves")
-	}
+	u.WarnOfChance(m.Quality, "the model", "reports")
 	if len(slices.DeleteFunc(slices.Collect(maps.Keys(m.Trained)), tabular.Reports)) > 0 {
 		u.Warn("accounts selected by --train-on score 1 and count as found when a ranking is evaluated: "+
 			"in %s, label them %s to exclude them", config.LabelsFile, ledger.Reported)

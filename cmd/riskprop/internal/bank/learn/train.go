@@ -6,14 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
-	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/cache"
 	"riskprop/party/config"
@@ -47,10 +46,7 @@ func (o Options) spillFolder() (dir string, remove func()) {
 		return "", func() {}
 	}
 	parent := filepath.Dir(filepath.Clean(cmp.Or(string(o.Out), o.SaveModel, o.SaveExperience)))
-	for _, err := os.Stat(parent); err != nil && parent != filepath.Dir(parent); _, err = os.Stat(parent) {
-		parent = filepath.Dir(parent)
-	}
-	dir, remove, err := disk.Stage(parent)
+	dir, remove, err := folders.StageNear(parent)
 	if err != nil {
 		return "", func() {}
 	}

@@ -25,6 +25,9 @@ func (o Options) nextCommand(draft string) string {
 	for _, path := range o.Scores {
 		words = append(words, "--scores", human.ShellWord(path))
 	}
+	if o.Learn {
+		words = append(words, "--learn")
+	}
 	words = append(words, "--days --out", unusedFolder())
 	for _, path := range o.Files {
 		words = append(words, human.ShellWord(path))
@@ -98,11 +101,15 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 			return
 		}
 	}
+	method := ""
+	if r.ScoreList != nil && !r.ScoreList.HasScores && r.Periods <= 1 { // this method needs a single period
+		method = " --method " + schema.Neighbourhood
+	}
 	if len(r.Folders) >= schema.MinMembers {
-		u.Say("Next, compute the joint scores: riskprop demo --data %s", human.ShellWord(dir))
+		u.Say("Next, compute the joint scores: riskprop demo --data %s%s", human.ShellWord(dir), method)
 		return
 	}
 	u.Say("A joint run needs the folders of %d banks: see docs/data.md#from-one-file-to-a-report.", schema.MinMembers)
-	u.Say("Next, rank one bank's accounts: riskprop alone --data %s",
-		human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
+	u.Say("Next, rank one bank's accounts: riskprop alone --data %s%s",
+		human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)), method)
 }

@@ -12,6 +12,7 @@ import (
 	"regexp"
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/cmd/riskprop/internal/engine/convert/preset"
@@ -32,6 +33,7 @@ type Options struct {
 	Bank        config.Name  `placeholder:"NAME" help:"Bank that the files belong to. Omit it for a pooled file of several banks."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. The largest are chosen; if the data name no banks, accounts are split among this many."`
 	Scores      []string     `placeholder:"FILE" sep:"none" help:"Where the risk starts: a table of accounts with a score from 0 to 1, or a list of suspects' ids."`
+	Learn       bool         `help:"With a list of suspects in --scores: train each bank's model on its suspects, and give the other accounts the model's scores."`
 	Days        bool         `help:"Aggregate payments by day instead of by period. Adds the columns day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`
 	Month       string       `and:"month" placeholder:"2026-11" help:"With --invitation: the month to prepare. Replaces time.start and time.end."`
@@ -50,6 +52,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if len(o.Scores) > 1 { // a plain string flag would silently keep only the last file
 		return fmt.Errorf("--scores takes one file, got %d: combine the lists", len(o.Scores))
 	}
+	if o.Learn && cmp.Or(o.Scores...) == "" {
+		return errors.New("--learn needs suspects to train on: list their ids in a file, and add --scores FILE")
+	}
 	files, err := tables.Files(o.Files)
 	if err != nil {
 		return err
@@ -61,7 +66,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		}
 		u.Verbatim(draft)
 		if o.Scores == nil {
-			u.Note("to start from suspects or your own scores, add --scores FILE to the next command")
+			u.Note("to start from a list of suspects, add --scores FILE --learn to the next command; " +
+				"for your own scores, only --scores FILE")
 		}
 		u.Note("save the draft as mapping.yaml, check its lines marked UNSURE, and run: %s", o.nextCommand(draft))
 		return nil
@@ -69,21 +75,43 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	for _, path := range o.Files {
 		u.WarnEach(export.StrayMappings(path, o.Map))
 	}
-	result, err := o.convert(ctx, u, files, func(activity string, percent int) {
+	return o.write(ctx, u, files)
+}
+
+// write converts files into o.Out, trains the banks' models if o.Learn is set, and reports the
+// result.
+func (o Options) write(ctx context.Context, u *ui.UI, files []string) error {
+	var stage string
+	if o.Learn {
+		dir, remove, err := folders.StageNear(string(o.Out))
+		if err != nil {
+			return err
+		}
+		defer remove()
+		stage = dir
+	}
+	result, err := o.convert(ctx, u, files, stage, func(activity string, percent int) {
 		u.ShowSteps(activity, percent, 100)
 	})
 	if err != nil {
 		return err
 	}
-	return report(u, string(o.Out), result, o.Bank == "")
+	var trained models
+	if o.Learn {
+		if trained, err = o.learnAndMove(ctx, u, stage, result); err != nil {
+			return err
+		}
+	}
+	return report(u, string(o.Out), result, trained, o.Bank == "")
 }
 
 // formatMismatch matches error messages that a wrong decimal mark or date layout in the mapping can
 // cause.
 var formatMismatch = regexp.MustCompile(`the decimal mark is set to|time\.layout`)
 
-// convert loads the mapping and uses it to convert files into per-bank folders.
-func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
+// convert loads the mapping and uses it to convert files into per-bank folders. It writes them
+// to stage, or to o.Out if stage is empty.
+func (o Options) convert(ctx context.Context, u *ui.UI, files []string, stage string,
 	show func(activity string, percent int)) (*convert.Result, error) {
 	mapping, err := preset.Load(o.From)
 	if o.Map != "" {
@@ -100,7 +128,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	}
 	result, err := convert.Run(ctx, convert.Job{
 		Files: files, Scores: cmp.Or(o.Scores...), Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
-		Bank: string(o.Bank), Banks: o.Banks, Out: string(o.Out), Previous: string(o.Previous),
+		Bank: string(o.Bank), Banks: o.Banks, Out: string(o.Out), Stage: stage, Previous: string(o.Previous),
 		Days: o.Days, Serial: o.Serial, ControlRows: o.ControlRows.value, ControlSum: o.ControlSum.value,
 		Log: u, Progress: show,
 	})

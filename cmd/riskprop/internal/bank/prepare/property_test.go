@@ -142,7 +142,7 @@ func prepareAndRun(t *testing.T, random *rand.Rand) bool {
 	writeCSV(t, path("list.csv"), list)
 	args := []string{"prepare", "--map", path("mapping.yaml"), "--out", path("data"), path("payments.csv")}
 	args = append(args, [][]string{
-		{}, {"--days"}, {"--scores", path("list.csv")}, {"--scores", path("list.csv"), "--days"},
+		{}, {"--days"}, {"--scores", path("list.csv")}, {"--scores", path("list.csv"), "--learn", "--days"},
 	}[random.IntN(4)]...)
 	prepared := clitest.Run(t, args...)
 	_, next, suggested := strings.Cut(prepared.Stdout, "riskprop demo ")

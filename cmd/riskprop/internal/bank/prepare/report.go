@@ -13,7 +13,7 @@ import (
 
 // report prints a summary of the rows read and skipped and the folders written to dir. pooled is
 // true if the input combines several banks' data, that is, if --bank was omitted.
-func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
+func report(u *ui.UI, dir string, r *convert.Result, trained models, pooled bool) error {
 	span := "from " + r.FirstDay + " to " + r.LastDay
 	switch {
 	case r.FirstDay == r.LastDay && r.HasDays:
@@ -32,7 +32,7 @@ func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	if r.Currency != "" {
 		u.Say("Amounts are in %s.", r.Currency)
 	}
-	reportScores(u, r)
+	reportScores(u, r, trained)
 	for _, note := range r.Notes {
 		if note.Warning {
 			u.Warn("%s", note.Text)
@@ -42,6 +42,7 @@ func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	}
 	reportTotals(u, r)
 	reportFolders(u, r.Folders)
+	trained.report(u, r.Folders)
 	u.Say("Wrote %s. To inspect it: riskprop check --data %s",
 		dir, human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
 	reportNext(u, dir, r, pooled)
@@ -56,21 +57,32 @@ func report(u *ui.UI, dir string, r *convert.Result, pooled bool) error {
 	if r.ScoreList != nil {
 		summary["scores"] = r.ScoreList
 	}
+	if trained != nil {
+		summary["models"] = trained
+	}
 	return u.Report(summary)
 }
 
 // reportScores says where the initial scores came from.
-func reportScores(u *ui.UI, r *convert.Result) {
+func reportScores(u *ui.UI, r *convert.Result, trained models) {
 	column := "the column " + ledger.Quote(r.ScoreColumn) + " of the accounts table"
 	switch list := r.ScoreList; {
 	case list != nil:
 		source := "the column " + list.Column + " of " + list.File
 		if list.Column == "" {
-			source = list.File + ", whose suspects start at " + convert.SuspectScore
+			source = list.File
+		}
+		if !list.HasScores {
+			source += ", whose suspects start at " + convert.SuspectScore
 		}
 		others := "start at 0, even with cash deposits"
 		if r.ScoreColumn != "" {
 			others = "keep their score from " + column + ", or start at 0"
+		}
+		if trained.count() == len(r.Folders) {
+			others = "get their score from their bank's model"
+		} else if trained.count() > 0 {
+			others = "get their score from their bank's model. Without a model, they " + others
 		}
 		u.Say("Initial scores come from %s. Ids matched: %d of %d. Other accounts %s.",
 			source, list.Matched, list.IDs, others)

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -9,6 +10,7 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/human"
+	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -62,6 +64,45 @@ func (u *UI) Labels(labels ledger.Labels) {
 	u.WarnEach(labels.Warnings)
 }
 
+// WarnOfChance warns if q shows that a model ranks hardly better than chance. The warning refers to
+// the model as model, and to the accounts that it was trained on as examples.
+func (u *UI) WarnOfChance(q learn.Quality, model, examples string) {
+	if q.AUC < 0.6 {
+		u.Warn("%s is hardly better than chance: its scores add little to the %s themselves", model, examples)
+	}
+}
+
+// leadsShown is the maximum number of accounts per bank that [UI.Leads] prints.
+const leadsShown = 3
+
+// Leads prints each bank's highest-ranked open alerts that do not start at 1, with their main
+// reasons. It does nothing unless some account starts at 1, as a listed suspect does. Such accounts
+// tend to head the ranking, but are no news.
+func (u *UI) Leads(results ...*analysis.Result) {
+	startsAtOne := func(a analysis.Account) bool { return a.Initial == 1 }
+	if !slices.ContainsFunc(results, func(r *analysis.Result) bool { return slices.ContainsFunc(r.Accounts, startsAtOne) }) {
+		return
+	}
+	u.Say("The best new leads, without the accounts that start at 1:")
+	for _, r := range results {
+		var leads []analysis.Entry
+		for _, c := range r.OpenCases() {
+			leads = append(leads, c.Alerts...)
+		}
+		leads = slices.DeleteFunc(leads, func(e analysis.Entry) bool { return !e.Status.Open() || startsAtOne(e.Account) })
+		slices.SortStableFunc(leads, func(a, b analysis.Entry) int {
+			return cmp.Compare(cmp.Or(a.Rank, math.MaxInt), cmp.Or(b.Rank, math.MaxInt)) // a withheld score has no rank
+		})
+		for _, e := range leads[:min(len(leads), leadsShown)] {
+			u.Say("  %s", tabular.Escape(fmt.Sprintf("%s at %s: %s", e.ID, r.Run.Bank, r.Reasons(e.Account)[0])))
+		}
+		if len(leads) == 0 {
+			u.Say("  none at %s", r.Run.Bank)
+		}
+	}
+	u.Say("")
+}
+
 // Cases prints a one-line summary of each case in list, stopping after limit cases.
 func (u *UI) Cases(list []analysis.Case, limit int) {
 	for _, c := range list[:min(limit, len(list))] {
@@ -69,6 +110,8 @@ func (u *UI) Cases(list []analysis.Case, limit int) {
 		switch first := c.Alerts[0]; {
 		case first.ClearedEarlier != "":
 			line += " (cleared earlier: " + first.ClearedEarlier + ")"
+		case first.Initial == 1:
+			line += " (starts at 1)"
 		case first.LocalOnly:
 			line += " (only found alone)"
 		}

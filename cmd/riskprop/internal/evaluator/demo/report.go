@@ -85,16 +85,18 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 	return t
 }
 
-// topUnreportedTable lists each bank's highest-ranked unreported accounts. It replaces risesTable
-// for the neighbourhood method, which ranks by [ledger.Priority]. A priority is a product involving
-// the initial score, so its rise over that score means little.
+// topUnreportedTable lists each bank's highest-ranked accounts that are not reported and do not
+// start at 1. It replaces risesTable for the neighbourhood method, which ranks by
+// [ledger.Priority]. A priority is a product involving the initial score, so its rise over that
+// score means little.
 func topUnreportedTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "top unreported", "rank", "alone", "initial", "g", "priority")
 	for _, bank := range banks {
 		result, shown := results[bank], 0
 		for _, a := range result.Accounts {
-			if a.Rank > 0 && result.Labels.ByID[a.ID] != ledger.Reported && shown < risesShown {
+			isKnown := a.Initial == 1 || result.Labels.ByID[a.ID] == ledger.Reported
+			if a.Rank > 0 && !isKnown && shown < risesShown {
 				t.Add(bank, human.Printable(a.ID), fmt.Sprint(a.Rank), fmt.Sprint(a.RankAlone),
 					fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.G), fmt.Sprintf("%.6f", a.Priority()))
 				bank, shown = "", shown+1
@@ -124,12 +126,22 @@ func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repo
 	if slices.ContainsFunc(matches, func(m analysis.Match) bool { return m.Agreed != m.Edges }) {
 		u.Matching(report.Matching, false)
 	}
+	showLeads(u, banks, outcome)
 	if showStories(u, banks, outcome) {
 		return
 	}
 	for _, bank := range banks {
 		u.Say("%s", outcome.Results[bank].Summary())
 	}
+}
+
+// showLeads prints the best new leads of all banks; see [ui.UI.Leads].
+func showLeads(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) {
+	var results []*analysis.Result
+	for _, bank := range banks {
+		results = append(results, outcome.Results[bank])
+	}
+	u.Leads(results...)
 }
 
 // showStories prints up to one alert per bank that ranks higher with joint scores than with the
@@ -171,6 +183,7 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	}
 	u.Matching(report.Matching, false)
 	u.Text(table(banks, outcome.Results).String() + "\n")
+	showLeads(u, banks, outcome)
 	showStories(u, banks, outcome)
 	for _, bank := range banks {
 		u.Say("%s", outcome.Results[bank].Summary())

@@ -105,6 +105,7 @@ func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Result, first []analysis.
 		sayFlow(u, r, first)
 	}
 	u.Say("An account is listed as new if its score has at least doubled, and known otherwise.")
+	u.Leads(r)
 }
 
 // sayFlow prints the top-ranked accounts for the flow method.

@@ -1,0 +1,142 @@
+package prepare
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// training describes the outcome of --learn at one bank.
+type training struct {
+	Suspects int            `json:"suspects"`
+	Quality  *learn.Quality `json:"quality,omitempty"` // nil if the bank has too few accounts to train a model
+}
+
+// models holds the outcome of --learn by bank. It is nil without that flag.
+type models map[string]training
+
+// learnAndMove replaces the initial scores of the folders that the conversion r wrote to stage, and
+// then moves the folders to o.Out. A folder therefore never appears there without its model's
+// scores.
+func (o Options) learnAndMove(ctx context.Context, u *ui.UI, stage string, r *convert.Result) (models, error) {
+	if list := r.ScoreList; list.HasScores {
+		return nil, fmt.Errorf("%s: --learn needs a list of suspects, but the column %s has scores: omit --learn, "+
+			"or list only the suspects' ids, or mark them with 1 in a column named suspect; nothing was written",
+			list.File, list.Column)
+	}
+	trained := make(models)
+	for _, f := range r.Folders {
+		debug.FreeOSMemory() // the previous step's garbage would add to this bank's peak
+		quality, err := train(ctx, u, filepath.Join(stage, f.Bank), f)
+		if err != nil {
+			return nil, fmt.Errorf("train the model of %s: %w; nothing was written", f.Bank, err)
+		}
+		trained[f.Bank] = training{len(f.Suspects), quality}
+	}
+	if err := context.Cause(ctx); err != nil {
+		return nil, err
+	}
+	return trained, moveFolders(stage, string(o.Out), r.Folders)
+}
+
+// train trains a model on f's suspects, and writes its scores and reasons to f's folder, dir. If
+// the bank has too few suspects or other accounts, it changes nothing and returns a nil quality.
+func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.Quality, error) {
+	if len(f.Suspects) < learn.MinReported { // saves reading the payments again
+		return nil, nil
+	}
+	input, features, err := folders.Features(ctx, u, dir, f.Bank)
+	if err != nil {
+		return nil, err
+	}
+	// The pipeline trains on reported accounts. These labels stay in memory, since a suspect has no
+	// outcome yet.
+	labels := ledger.Labels{ByID: make(map[string]string)}
+	for _, id := range f.Suspects {
+		labels.ByID[id] = ledger.Reported
+	}
+	history, err := learn.NewHistory([]learn.Month{{Features: features, Labels: labels}})
+	if err != nil {
+		return nil, err
+	}
+	pipeline := learn.Pipeline{Seed: 1, Judge: true, Progress: u.ShowSteps} // as in riskprop learn
+	scoring, err := pipeline.Run(ctx, history)
+	if errors.Is(err, learn.ErrTooFew) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	accounts, reasons, err := scoring.Files(input.Accounts)
+	if err != nil {
+		return nil, err
+	}
+	return new(scoring.Model.Quality), disk.Output{Dir: dir, Private: true}.Write(
+		disk.File{Path: config.ReasonsFile, Data: reasons}, disk.File{Path: config.AccountsFile, Data: accounts})
+}
+
+// moveFolders moves the banks' folders from stage to out, where they must be missing or empty. On
+// error, it moves them back.
+func moveFolders(stage, out string, list []convert.Folder) error {
+	if err := disk.MakeFolder(out); err != nil {
+		return err
+	}
+	for i, f := range list {
+		to := filepath.Join(out, f.Bank)
+		if info, err := os.Lstat(to); err == nil && info.IsDir() {
+			_ = os.Remove(to) // fails unless the folder is empty, and then so does Rename
+		}
+		if err := os.Rename(filepath.Join(stage, f.Bank), to); err != nil {
+			for _, moved := range list[:i] {
+				err = errors.Join(err, os.Rename(filepath.Join(out, moved.Bank), filepath.Join(stage, moved.Bank)))
+			}
+			return fmt.Errorf("cannot write %s: %w", to, err)
+		}
+	}
+	return disk.SyncFolder(out)
+}
+
+// count returns the number of banks that have a model.
+func (m models) count() (n int) {
+	for _, t := range m {
+		if t.Quality != nil {
+			n++
+		}
+	}
+	return n
+}
+
+// report says which banks have a model, and how good it is. Without --learn, it suggests that flag
+// if a bank has enough suspects.
+func (m models) report(u *ui.UI, list []convert.Folder) {
+	var tooFew []string
+	for _, f := range list {
+		switch quality := m[f.Bank].Quality; {
+		case m == nil && len(f.Suspects) >= learn.MinReported:
+			u.Say("To find accounts that behave like the suspects too, prepare again with --learn.")
+			return
+		case quality != nil:
+			u.Say("Trained the model of %s on %d suspects. Cross-validated: average precision %s, base rate %s, AUC %.2f.",
+				f.Bank, len(f.Suspects), human.Percent(quality.AveragePrecision), human.Percent(quality.BaseRate),
+				quality.AUC)
+			u.WarnOfChance(*quality, "the model of "+f.Bank, "suspects")
+		case m != nil:
+			tooFew = append(tooFew, fmt.Sprintf("%s (%d of %d accounts)", f.Bank, len(f.Suspects), f.Accounts))
+		}
+	}
+	if tooFew != nil {
+		u.Say("A model needs %d suspects and %[1]d other accounts, so the plain list is kept at %s.",
+			learn.MinReported, human.List(tooFew))
+	}
+}
