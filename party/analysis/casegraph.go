@@ -120,13 +120,14 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 	var alerts []*htmlreport.Node
 	nodes := make(map[ledger.Endpoint]*htmlreport.Node)
 	shown := prose.Listed(len(c.Alerts), drawnAlerts)
-	for i, a := range c.Alerts {
-		if i < shown {
+	for place, i := range c.drawingOrder(shown) {
+		a := c.Alerts[i]
+		if place < shown {
 			alerts = append(alerts,
 				htmlreport.NewNode("alert "+a.graphClass(), c.Anchor("alert", i), a.ID, a.rankAndStatus()))
-		} else if i == shown {
+		} else if place == shown {
 			alerts = append(alerts,
-				htmlreport.NewNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))
+				htmlreport.NewNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-shown, "more alert"), ""))
 		}
 		nodes[r.endpoint(a.ID)] = alerts[len(alerts)-1]
 	}
@@ -153,6 +154,23 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 	}
 	return htmlreport.Draw(htmlreport.Network{Alerts: alerts, Nodes: nodes, Flows: c.Money.Flows,
 		Turnover: c.Turnover(), PaymentsAnchor: c.Anchor("payments", 0)})
+}
+
+// drawingOrder returns the indices of c's alerts, of which the first shown get a box of their own.
+// Alerts that start at 1 come late in c.Alerts but explain the others, so a quarter of the boxes
+// is reserved for them.
+func (c *Case) drawingOrder(shown int) []int {
+	var reserved, rest []int
+	for i, a := range c.Alerts {
+		if a.isMarkedAtOne() && len(reserved) < shown/4 {
+			reserved = append(reserved, i)
+		} else {
+			rest = append(rest, i)
+		}
+	}
+	order := slices.Concat(reserved, rest)
+	slices.Sort(order[:shown])
+	return order
 }
 
 // inBackground reports whether a contact is an employer, a shop or the like that has no other role

@@ -121,3 +121,21 @@ c,here,y,there,866107484,YEAR-03-09
 		}
 	}
 }
+
+// A case with more alerts than boxes still shows the suspect that its leads deal with.
+func TestLargeGraphShowsAccountStartingAtOne(t *testing.T) {
+	accounts, payments := "suspect,1,\n", ""
+	for i := range 2 * drawnAlerts {
+		accounts += fmt.Sprintf("lead%02d,0,\n", i)
+		payments += fmt.Sprintf("suspect,here,lead%02d,here,5000,0,\n", i)
+	}
+	r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5})
+	r.Limits.Alerts = 3 * drawnAlerts
+	var names []string
+	for _, n := range r.graph(r.views(1)[0]).Nodes {
+		names = append(names, n.Name)
+	}
+	if got := strings.Join(names[drawnAlerts-2:], ", "); got != "lead18, suspect, 21 more alerts" {
+		t.Errorf("the last boxes are %s", got)
+	}
+}

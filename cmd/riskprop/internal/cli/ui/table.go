@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"riskprop/party/analysis"
 	"riskprop/party/human"
@@ -80,7 +81,8 @@ const leadsShown = 3
 // tend to head the ranking, but are no news.
 func (u *UI) Leads(results ...*analysis.Result) {
 	startsAtOne := func(a analysis.Account) bool { return a.Initial == 1 }
-	if !slices.ContainsFunc(results, func(r *analysis.Result) bool { return slices.ContainsFunc(r.Accounts, startsAtOne) }) {
+	hasSuspects := func(r *analysis.Result) bool { return slices.ContainsFunc(r.Accounts, startsAtOne) }
+	if !slices.ContainsFunc(results, hasSuspects) {
 		return
 	}
 	u.Say("The best new leads, without the accounts that start at 1:")
@@ -89,12 +91,15 @@ func (u *UI) Leads(results ...*analysis.Result) {
 		for _, c := range r.OpenCases() {
 			leads = append(leads, c.Alerts...)
 		}
-		leads = slices.DeleteFunc(leads, func(e analysis.Entry) bool { return !e.Status.Open() || startsAtOne(e.Account) })
+		leads = slices.DeleteFunc(leads, func(e analysis.Entry) bool {
+			return !e.Status.Open() || startsAtOne(e.Account)
+		})
 		slices.SortStableFunc(leads, func(a, b analysis.Entry) int {
 			return cmp.Compare(cmp.Or(a.Rank, math.MaxInt), cmp.Or(b.Rank, math.MaxInt)) // a withheld score has no rank
 		})
 		for _, e := range leads[:min(len(leads), leadsShown)] {
-			u.Say("  %s", tabular.Escape(fmt.Sprintf("%s at %s: %s", e.ID, r.Run.Bank, r.Reasons(e.Account)[0])))
+			reason, _, _ := strings.Cut(r.Reasons(e.Account)[0], " For example,") // the report has the details
+			u.Say("  %s", tabular.Escape(fmt.Sprintf("%s at %s: %s", e.ID, r.Run.Bank, reason)))
 		}
 		if len(leads) == 0 {
 			u.Say("  none at %s", r.Run.Bank)
