@@ -126,12 +126,16 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string, stage st
 	if o.Banks < 1 || o.Banks > schema.MaxMembers {
 		return nil, fmt.Errorf("--banks must be between 1 and %d, got %d", schema.MaxMembers, o.Banks)
 	}
-	result, err := convert.Run(ctx, convert.Job{
+	job := convert.Job{
 		Files: files, Scores: cmp.Or(o.Scores...), Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
 		Bank: string(o.Bank), Banks: o.Banks, Out: string(o.Out), Stage: stage, Previous: string(o.Previous),
 		Days: o.Days, Serial: o.Serial, ControlRows: o.ControlRows.value, ControlSum: o.ControlSum.value,
 		Log: u, Progress: show,
-	})
+	}
+	if o.Learn { // the conversion needs more memory than training, but only a quarter of the time
+		job.GCPercent = 30
+	}
+	result, err := convert.Run(ctx, job)
 	if refused, ok := errors.AsType[*convert.InputError](err); ok {
 		if o.Map != "" && formatMismatch.MatchString(fmt.Sprint(refused.Problems.First)) {
 			defer u.Note("if the data are right, correct decimal or time.layout in %s, "+

@@ -70,6 +70,8 @@ type Job struct {
 	Days     bool   // add up payments by day instead of by period
 	Serial   bool   // parse sequentially, as a reference for tests
 
+	GCPercent int // garbage collection target during the conversion; 0 means 50
+
 	ControlRows, ControlSum *big.Rat // expected row count and total amount; nil skips the check
 
 	Log      Logger
@@ -92,7 +94,8 @@ func (e *InputError) Error() string { return e.Problems.First[0].Error() }
 
 // Run reads the tables and writes each bank's folder. On error, nothing is written.
 func Run(ctx context.Context, job Job) (*Result, error) {
-	defer debug.SetGCPercent(debug.SetGCPercent(50)) // payments contain no pointers, so frequent GC is cheap
+	// Payments contain no pointers, so frequent garbage collection is cheap.
+	defer debug.SetGCPercent(debug.SetGCPercent(cmp.Or(job.GCPercent, 50)))
 	n := newNetwork(job)
 	problems := new(ledger.Problems)
 	reading := progress{show: job.Progress, to: readingShare}
