@@ -97,7 +97,11 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 			u.Warn("%s already held the banks %s, which a run on this folder would include: "+
 				"move them away, or prepare again with --out %s", dir, ledger.QuoteAll(others), unusedFolder())
 		}
-		if others != nil || !r.Scored { // a warning has given the next step
+		_, tooLong := config.Parameters{}.Propagate(max(1, r.Periods))
+		if tooLong != nil {
+			u.Warn("demo and plain cannot run on this folder with their defaults: %v", tooLong)
+		}
+		if others != nil || tooLong != nil || !r.Scored { // a warning has given the next step
 			return
 		}
 	}

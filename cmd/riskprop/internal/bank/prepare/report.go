@@ -73,7 +73,11 @@ func reportScores(u *ui.UI, r *convert.Result, trained models) {
 			source = list.File
 		}
 		if !list.HasScores {
-			source += ", whose suspects start at " + convert.SuspectScore
+			suspects := 0
+			for _, f := range r.Folders {
+				suspects += len(f.Suspects)
+			}
+			source += fmt.Sprintf(", which puts %s at %s", human.Count(suspects, "suspect"), convert.SuspectScore)
 		}
 		others := "start at 0, even with cash deposits"
 		if r.ScoreColumn != "" {

@@ -66,7 +66,9 @@ type scoreReader struct {
 	finder  *accountFinder
 	banks   *bankTable
 	written []uint32 // banks that get a folder
-	flags   bool     // see [sniff.ScoreListLayout.Flags]
+
+	flags     bool // see [sniff.ScoreListLayout.Flags]
+	hasUnused bool // the list has a column without a role
 
 	unknown    map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
 	unmatched  tally                           // counts the accounts in unknown
@@ -105,6 +107,7 @@ func (r *scoreReader) begin(log Logger) error {
 	}
 	r.list.Column = row.Names[columns.ListScore]
 	r.flags = layout.Flags
+	r.hasUnused = unused != nil
 	if layout.Guesses != nil {
 		second := "score"
 		if r.flags {
@@ -223,9 +226,13 @@ func (r *scoreReader) review(log Logger) {
 		report = r.row.problems.Addf
 	}
 	if missed := r.unmatched; missed.count > 0 {
+		otherColumn := ""
+		if r.list.Matched == 0 && r.hasUnused {
+			otherColumn = ", or, if the column " + r.row.Names[columns.ListID] + " has other ids, name the right one account"
+		}
 		report("listed ids that are not %s: %d of %d, the first in %s; spell ids and banks as in the payments, "+
-			"including their case and leading zeros",
-			where, missed.count, r.list.IDs, missed.first)
+			"including their case and leading zeros%s",
+			where, missed.count, r.list.IDs, missed.first, otherColumn)
 	}
 	if missed := r.folderless; missed.count > 0 {
 		report("listed ids at banks that get no folder: %d of %d, the first in %s; "+

@@ -109,6 +109,7 @@ func TestScoreLists(t *testing.T) {
 		{"id,suspect,name\nK1,,Smith\nK2,x,Jones\n", scores{"south/K2": 1}, 2, ""},
 		{"account,is_mule\nK1,FALSE\nK2,TRUE\n", scores{"south/K2": 1}, 2, `"is_mule"`},
 		{"account,label,age\nK1,normal,3\nK2,fraud,4\n", scores{"south/K2": 1}, 2, `"label"`},
+		{",id,label,has_label\n5,K1,,False\n3,K2,1.0,True\n", scores{"south/K2": 1}, 2, `marked under "label"`},
 		{"account,fraud\nK1,0\nK2,0.25\n", scores{"south/K2": 0.25}, 2, `"fraud"`},
 		{"account,is_fraud,age\n" + strings.Repeat("K2,1,3\n", 20_000) + "K1,0,4\n", scores{"south/K2": 1}, 2, `"is_fraud"`},
 
@@ -168,6 +169,7 @@ func TestRefusedScoreLists(t *testing.T) {
 		"K1\n7\n":                                     "list.csv:2: ",
 		"K1\n4.1E+17\n":                               "list.csv:2: ",
 		"K8\nK9\n":                                    `list.csv:1 ("K8")`,
+		"nr,customer,score\n1,K8,1\n":                 `the column "nr"`,
 		"K4\n":                                        "--banks",
 		"K1,K2,mallory\n":                             "list.csv:1: ",
 		"score\n0.5\n":                                "list.csv:",

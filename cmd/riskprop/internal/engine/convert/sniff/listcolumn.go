@@ -12,16 +12,17 @@ import (
 
 // suspicionWords matches the words that suggest a suspect wherever they occur in a column's name.
 const suspicionWords = `fraud(e|ulent|ster)?|launder(er|ing)?|suspect(ed)?|suspici(ous|on)|mule|illicit|` +
-	`phish(er|ing)?|scam(mer)?|malicious|criminal|(black|block|watch)list(ed)?|sanctioned|flagged|label|` +
+	`phish(er|ing)?|scam(mer)?|malicious|criminal|(black|block|watch)list(ed)?|sanctioned|flagged|` +
 	`verdae?cht(ig)?|betrug|geldwae?sche|witwas(sen|ser)|blanchiment`
 
 // These functions test column names that tabular.Fold has normalized.
 var (
 	// namesSuspicion matches names in which a set flag can only mean a suspect, such as is_fraud.
 	namesSuspicion = cell.Matcher(`^(is|ist|has|was)?(known|confirmed)?(money)?(` + suspicionWords +
-		`|sar|str|aml|bad|alert(ed)?|reported|flag|target|class)(account|filed)?(fla?g|ind(icator)?|label|status|yn)?$`)
+		`|sar|str|aml|bad|alert(ed)?|reported)(account|filed)?(fla?g|ind(icator)?|label|status|yn)?$|` +
+		`^(label|flag|target|class)$`)
 	// mentionsSuspicion also matches names that may mean the opposite, such as not_fraud.
-	mentionsSuspicion = cell.Matcher(suspicionWords + `|^(is|has|no|not)?sar`)
+	mentionsSuspicion = cell.Matcher(suspicionWords + `|^(is|has|no|not)?sar|^label`)
 
 	namesRowNumber = cell.Matcher(`^(row|line|seq|s|sr)?(no|nr|num|number)?$|^(index|idx|rowid|unnamed0)$`)
 	namesID        = cell.Matcher(`(id|no|nr|num|number|ref)$|^(customer|client)$`)
