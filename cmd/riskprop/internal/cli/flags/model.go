@@ -12,7 +12,7 @@ import (
 
 // Model holds the propagation parameters for commands that run without a session file.
 type Model struct {
-	Method     string         `enum:"flow,neighbourhood" default:"flow" help:"How risk spreads: flow (from payer to payee) or neighbourhood (both ways, in a single period)."`
+	Method     string         `enum:"flow,neighbourhood" default:"flow" help:"How risk spreads: flow traces where money went, and neighbourhood finds the associates of suspects, in a single period."`
 	MinAmount  fixed.Amount   `default:"0" placeholder:"AMOUNT" help:"Ignore pairs of accounts whose payments in a period total less than this."`
 	HubLimit   *uint32        `placeholder:"N" help:"With --method neighbourhood: lower the scores of accounts with more than N counterparties, such as 100; 0 means no limit."`
 	Iterations uint32         `default:"3" help:"Iterations per period."`

@@ -19,7 +19,7 @@ type ReportOptions struct {
 	Previous    flags.Folder `placeholder:"RUN" help:"Earlier run to compare with (default: the latest earlier month in a sibling folder)."`
 	Out         flags.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: overwrite them in the run's folder)."`
 	Top         int          `default:"1000" help:"Maximum number of accounts in the report's table."`
-	Alerts      *int         `placeholder:"N" help:"Maximum number of open alerts (default: monthly.alerts, or else a tenth of the accounts, from 10 to 100, if their scores stand out)."`
+	Alerts      *int         `placeholder:"N" help:"Maximum number of open alerts, besides those that start at 1 (default: monthly.alerts, or else a tenth of the accounts, from 10 to 100, if their scores stand out)."`
 	MinTurnover *float64     `placeholder:"AMOUNT" help:"Minimum amount that an alert must have received or paid (default: a tenth of the median)."`
 	Ask         *int         `placeholder:"N" help:"Number of accounts to ask other banks about (default: up to 50 that stand out)."`
 	ui.Format
