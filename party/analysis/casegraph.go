@@ -143,7 +143,7 @@ func (r *Result) graph(c caseView) htmlreport.Graph {
 		if common {
 			class, detail = class+" common", p.Bank+" · common"
 		} else if p.Payer.Alerts+p.Payee.Alerts > 1 && p.role() != roleBoth && p.Own == nil {
-			detail = prose.Roughly(p.Flow().Amount) + " · " + detail
+			detail = htmlreport.WithAmount(p.Flow().Amount, detail)
 		}
 		anchor := c.Anchor("contact", i)
 		if p.Own.isFlagged() {

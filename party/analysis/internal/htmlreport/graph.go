@@ -209,6 +209,15 @@ func NewNode(class, anchor, name, detail string) *Node {
 	return n
 }
 
+// WithAmount prefixes the second line of a node with amount, unless the line would then be
+// abbreviated, which would make the amount look smaller.
+func WithAmount(amount float64, detail string) string {
+	if line := prose.Roughly(amount) + " · " + detail; abbreviate(line) == line {
+		return line
+	}
+	return detail
+}
+
 // abbreviate shortens text to fit a node. It removes the middle, since account numbers differ at
 // their ends.
 func abbreviate(text string) string {

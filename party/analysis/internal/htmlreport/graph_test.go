@@ -12,3 +12,11 @@ func TestAbbreviate(t *testing.T) {
 		}
 	}
 }
+
+func TestAmountIsNeverAbbreviated(t *testing.T) {
+	for amount, want := range map[float64]string{14929: "14,929 · ask south", 392196000: "ask south"} {
+		if got := NewNode("", "", "id", WithAmount(amount, "ask south")).Detail; got != want {
+			t.Errorf("%v gives %q, want %q", amount, got, want)
+		}
+	}
+}
