@@ -127,12 +127,13 @@ func (m models) report(u *ui.UI, list []convert.Folder) {
 			u.Say("To find accounts that behave like the suspects too, prepare again with --learn.")
 			return
 		case quality != nil:
-			u.Say("Trained the model of %s on %d suspects. Cross-validated: average precision %s, base rate %s, AUC %.2f.",
+			u.Say("Trained the model of %s on %d suspects. "+
+				"Cross-validated: average precision %s, base rate %s, AUC %.2f.",
 				f.Bank, len(f.Suspects), human.Percent(quality.AveragePrecision), human.Percent(quality.BaseRate),
 				quality.AUC)
 			u.WarnOfChance(*quality, "the model of "+f.Bank, "suspects")
 		case m != nil:
-			tooFew = append(tooFew, fmt.Sprintf("%s (%d of %d accounts)", f.Bank, len(f.Suspects), f.Accounts))
+			tooFew = append(tooFew, fmt.Sprintf("%s (%s)", f.Bank, human.Count(len(f.Suspects), "suspect")))
 		}
 	}
 	if tooFew != nil {

@@ -99,7 +99,7 @@ func TestLearnEqualsLearningByHand(t *testing.T) {
 		m["west"].Suspects != 2 || m["west"].Quality.AUC != 0 {
 		t.Errorf("models: %+v", m)
 	}
-	if !strings.Contains(got.Stderr, "west (2 of 60") || !strings.HasSuffix(got.Stderr, " --method neighbourhood\n") {
+	if !strings.Contains(got.Stderr, "west (2 ") || !strings.HasSuffix(got.Stderr, " --method neighbourhood\n") {
 		t.Errorf("no line names west, or the next command is wrong:\n%s", got.Stderr)
 	}
 	if names := entries(t, "."); !slices.Equal(names, []string{"list.csv", "mapping.yaml", "new", "payments.csv"}) {

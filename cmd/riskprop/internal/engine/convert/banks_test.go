@@ -105,4 +105,12 @@ func TestBankInTwoSpellings(t *testing.T) {
 	if o := runWith(t, options); o.err != nil || !strings.Contains(o.stderr, `"North" and "NORTH"`) {
 		t.Errorf("%v\n%s", o.err, o.stderr)
 	}
+	write(t, "list.csv", "A1\n")
+	write(t, "more.csv", "payer,payer_bank,payee,payee_bank,amount\nA1,NORTH,B1,south,1\nA1,North,D1,no-rth,1\n")
+	options = Options{Map: "bare.yaml", Out: "listed", Banks: 3, Scores: []string{"list.csv"}, Files: []string{"more.csv"}}
+	runWith(t, options).wantProblem(t, "under banks")
+	options.Bank, options.Scores = "North", nil // no-rth may be another member
+	if o := runWith(t, options); o.err != nil || !strings.Contains(o.stderr, `"North" and "no-rth"`) {
+		t.Errorf("%v\n%s", o.err, o.stderr)
+	}
 }

@@ -111,14 +111,15 @@ func (r *scoreReader) begin(log Logger) error {
 	if layout.Guesses != nil {
 		second := "score"
 		if r.flags {
-			second = "suspect"
+			second = "suspect; if all accounts are suspects, remove the marks"
 		}
 		log.Warn("%s:%d is treated as a header, with %s: if that is right, name the columns account and %s",
 			row.Name, row.HeaderLine, strings.Join(layout.Guesses, " and "), second)
 	}
 	if unused != nil && !row.has(columns.ListScore) {
 		log.Warn("%s: the columns %s are not used, so every listed account is a suspect: "+
-			"if one has scores from 0 to 1, name it score", row.Name, ledger.QuoteAll(unused))
+			"if one has scores from 0 to 1, name it score, and if one marks the suspects, name it suspect",
+			row.Name, ledger.QuoteAll(unused))
 	} else if unused != nil {
 		log.Say("The columns %s of %s are not used.", ledger.QuoteAll(unused), row.Name)
 	}
@@ -141,8 +142,13 @@ func (r *scoreReader) add() {
 	}
 	account, other := r.finder.find(name)
 	if other != 0 {
-		row.fail(columns.ListID, fmt.Sprintf("the id exists at both %s and %s (give its bank in a column named bank)",
-			ledger.Quote(r.finder.bankOf(account)), ledger.Quote(r.finder.bankOf(other))))
+		first, second := r.finder.bankOf(account), r.finder.bankOf(other)
+		remedy := "give its bank in a column named bank"
+		if tabular.Fold(first) == tabular.Fold(second) {
+			remedy = "if they are one bank, give them one name under banks in the mapping"
+		}
+		row.fail(columns.ListID,
+			fmt.Sprintf("the id exists at both %s and %s (%s)", ledger.Quote(first), ledger.Quote(second), remedy))
 		return
 	}
 	given := &r.list.byAccount[account]
@@ -228,7 +234,8 @@ func (r *scoreReader) review(log Logger) {
 	if missed := r.unmatched; missed.count > 0 {
 		otherColumn := ""
 		if r.list.Matched == 0 && r.hasUnused {
-			otherColumn = ", or, if the column " + r.row.Names[columns.ListID] + " has other ids, name the right one account"
+			otherColumn = fmt.Sprintf(", or, if the column %s has other ids, name the right one account",
+				r.row.Names[columns.ListID])
 		}
 		report("listed ids that are not %s: %d of %d, the first in %s; spell ids and banks as in the payments, "+
 			"including their case and leading zeros%s",

@@ -34,10 +34,16 @@ func (n *network) findMixedCase() {
 }
 
 // checkBankSpellings looks for banks whose names differ only in case, spacing or punctuation.
-// written lists the banks that get a folder. A party refuses another spelling of a member's name,
-// so it is a problem if only one of the two gets a folder. Any other pair is a finding, except
-// under an invitation, which has already resolved the members' names.
+// written lists the banks that get a folder. A party refuses a non-member whose name is another
+// spelling of a member's, so such a pair is a problem. Any other pair is a finding.
+//
+// One bank's export does not show who the other members are. There, only another case of the
+// bank's own name is a problem. An invitation has already resolved the members' names, so the
+// check is skipped.
 func (n *network) checkBankSpellings(written []uint32, sums *periodSums, problems *ledger.Problems) {
+	if n.month != "" {
+		return
+	}
 	var members []string
 	for _, bank := range written {
 		members = append(members, n.banks.names[bank])
@@ -50,15 +56,16 @@ func (n *network) checkBankSpellings(written []uint32, sums *periodSums, problem
 	for _, name := range slices.Concat(members, others, []string{config.OutsideBank}) {
 		folded := tabular.Fold(name)
 		other, seen := first[folded]
+		mayBeMember := slices.Contains(members, name) || (n.banks.own != "" && !strings.EqualFold(name, other))
 		switch {
 		case !seen:
 			first[folded] = name
 		case !named()[name]:
-		case slices.Contains(members, other) && !slices.Contains(members, name):
+		case slices.Contains(members, other) && !mayBeMember:
 			problems.Addf("the banks %s and %s are spelled too much alike for a run: under banks in the mapping, "+
 				"give them the same name if they are one bank, and distinct names if not",
 				ledger.Quote(other), ledger.Quote(name))
-		case n.month == "":
+		default:
 			n.findings.similarBanks.addAt("the form " + ledger.Quote(other) + " and " + ledger.Quote(name))
 		}
 	}

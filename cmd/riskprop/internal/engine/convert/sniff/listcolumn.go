@@ -23,7 +23,9 @@ var (
 		`^(label|flag|target|class)$`)
 	// mentionsSuspicion also matches names that may mean the opposite, such as not_fraud.
 	mentionsSuspicion = cell.Matcher(suspicionWords + `|^(is|has|no|not)?sar|^label`)
+	namesNegation     = cell.Matcher(`^(is)?no`)
 
+	namesCount     = cell.Matcher(`^(no|nr|num|number)(of)?accounts$`)
 	namesRowNumber = cell.Matcher(`^(row|line|seq|s|sr)?(no|nr|num|number)?$|^(index|idx|rowid|unnamed0)$`)
 	namesID        = cell.Matcher(`(id|no|nr|num|number|ref)$|^(customer|client)$`)
 )
@@ -67,16 +69,24 @@ func (c *listColumn) all(test func(string) bool) bool {
 // namesAccounts reports whether c's name confirms that it holds the account ids.
 func (c *listColumn) namesAccounts() bool {
 	listsSuspects := strings.TrimSuffix(c.folded, "s") == "suspect" && !isBlank(c.values[0]) && !isFlag(c.values[0])
-	return listsSuspects || (accountRole.fits(c.folded) && accountRole.whole(c.folded))
+	return listsSuspects || (accountRole.fits(c.folded) && accountRole.whole(c.folded) && !namesCount(c.folded))
 }
 
-// countsRows reports whether the values count up from 0 or 1.
+// countsRows reports whether the values, in any order, count up from 0 or 1.
 func (c *listColumn) countsRows() bool {
-	first := slices.Index([]string{"0", "1"}, c.values[0])
-	for i, text := range c.values {
-		if first < 0 || text != strconv.Itoa(first+i) {
+	seen := make(map[string]bool)
+	for _, text := range c.values {
+		seen[text] = true
+	}
+	next := 1
+	if seen["0"] {
+		next = 0
+	}
+	for range c.values {
+		if !seen[strconv.Itoa(next)] {
 			return false
 		}
+		next++
 	}
 	return true
 }
@@ -115,14 +125,26 @@ func (c *listColumn) mayMarkSuspects() bool {
 }
 
 // clearsSome reports whether c, read as labels, may clear an account. It does if it has a value
-// such as 0 or "no", or if it is a column of flags with an empty cell or rows beyond the sample.
+// such as 0 or "no", flags that continue beyond the sample, or two kinds of value where a flag is
+// expected: empty cells beside flags or a single mark, or anything under a name such as is_fraud.
 func (c *listColumn) clearsSome() bool {
 	isNegative := func(text string) bool { return !isBlank(text) && tabular.ClassifyLabel(text) == tabular.Negative }
 	if slices.ContainsFunc(c.values, isNegative) {
 		return true
 	}
-	onlyFlags := c.all(func(text string) bool { return isBlank(text) || isFlag(text) })
-	return onlyFlags && (c.partial || (slices.ContainsFunc(c.values, isBlank) && !c.all(isBlank)))
+	filled := slices.DeleteFunc(slices.Clone(c.values), isBlank)
+	someBlank := 0 < len(filled) && len(filled) < len(c.values)
+	oneMark := len(slices.Compact(filled)) == 1
+	asksQuestion := strings.HasPrefix(c.folded, "is")
+	if c.hasOnlyFlags() {
+		return c.partial || someBlank
+	}
+	return (oneMark && someBlank) || (asksQuestion && !oneMark)
+}
+
+// hasOnlyFlags reports whether every value is a Boolean or blank.
+func (c *listColumn) hasOnlyFlags() bool {
+	return c.all(func(text string) bool { return isBlank(text) || isFlag(text) })
 }
 
 func isBlank(text string) bool { return text == "" || tabular.IsPlaceholder(text) }

@@ -56,9 +56,14 @@ func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (Sc
 	}
 	several := len(t.Header) > 1
 	l.assign(columns.ListScore, func(c *listColumn) bool { return c.folded == "riskscore" })
-	l.assign(columns.ListScore, func(c *listColumn) bool { return several && scoreRole.fits(c.folded) })
+	l.assign(columns.ListScore, func(c *listColumn) bool {
+		// Flags such as high_risk do not outrank a column that marks the suspects.
+		flagsRisk := func(c *listColumn) bool { return scoreRole.fits(c.folded) && c.hasOnlyFlags() }
+		return several && (scoreRole.fits(c.folded) || (c.marksSuspects() && slices.ContainsFunc(l.free, flagsRisk)))
+	})
 	l.assign(columns.ListID, (*listColumn).namesAccounts)
-	confirmed := l.chosen[columns.ListID] != nil
+	named := l.chosen[columns.ListID]
+	confirmed := named != nil && (accountRole.fits(named.folded) || !named.all(isDigits)) // "suspect" may be a level
 	l.assign(columns.ListID, func(c *listColumn) bool { return c.folded == "id" })
 	l.assign(columns.ListID, func(c *listColumn) bool { return holderRole.fits(c.folded) })
 	l.assign(columns.ListBank, func(c *listColumn) bool {
@@ -125,15 +130,27 @@ func (l *listSniffer) guessID(isAccount func(string) bool) {
 	case rival >= 0 && !slices.ContainsFunc(id.values, isAccount):
 		l.take(columns.ListID, l.free[rival])
 		unsure = true
-	case rival >= 0 && id.countsRows():
-		l.refuse("the columns %s and %s both match accounts, but the first seems to number the rows: "+
+	case rival >= 0 && l.mayNumberRows(id):
+		l.refuse("the columns %s and %s both match accounts, and one may only number the rows: "+
 			"name the right one account", ledger.Quote(id.name), ledger.Quote(l.free[rival].name))
+	case rival >= 0 && id.all(isDigits):
+		l.guesses = append(l.guesses, fmt.Sprintf("the ids under %s (although %s matches accounts too)",
+			ledger.Quote(id.name), ledger.Quote(l.free[rival].name)))
+		return
 	case len(l.free) > 0 && id.all(isDigits):
 		unsure = true
 	}
 	if unsure {
 		l.guesses = append(l.guesses, "the ids under "+ledger.Quote(l.chosen[columns.ListID].name))
 	}
+}
+
+// mayNumberRows reports whether id is too likely to hold row numbers to be preferred to a rival.
+// Sorting or filtering a sheet breaks the sequence, so its name counts too. So does a list of just
+// two columns of numbers, which gives no other clue.
+func (l *listSniffer) mayNumberRows(id *listColumn) bool {
+	isPair := len(l.free) == 1 && l.free[0].all(isDigits) && l.chosen[columns.ListScore] == nil
+	return id.all(isDigits) && (id.countsRows() || namesRowNumber(id.folded) || isPair)
 }
 
 // guessScore settles the score column if no name suggests a score. Ignoring a column of flags or
@@ -147,7 +164,8 @@ func (l *listSniffer) guessScore() {
 	if len(l.free) == 1 {
 		l.assign(columns.ListScore, func(c *listColumn) bool {
 			_, err := tabular.ParseScore(c.values[0])
-			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey())
+			isInverted := namesNegation(c.folded) && c.mayMarkSuspects()
+			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey() && !isInverted)
 		})
 	}
 	score, doubtful := l.chosen[columns.ListScore], slices.IndexFunc(l.free, (*listColumn).mayMarkSuspects)
