@@ -69,6 +69,7 @@ type scoreReader struct {
 
 	flags     bool // see [sniff.ScoreListLayout.Flags]
 	hasUnused bool // the list has a column without a role
+	hasValues bool // the column of scores or flags has a cell that is not empty
 
 	unknown    map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
 	unmatched  tally                           // counts the accounts in unknown
@@ -174,6 +175,7 @@ func (r *scoreReader) score() string {
 	if !row.has(columns.ListScore) {
 		return SuspectScore
 	}
+	r.hasValues = r.hasValues || row.text(columns.ListScore) != ""
 	x, err := tabular.ParseScore(row.text(columns.ListScore))
 	isNumber := err == nil
 	switch {
@@ -223,6 +225,10 @@ func (r *scoreReader) count(account uint32, name ledger.Endpoint) {
 // review warns about listed accounts whose scores are not written, or records a problem if that is
 // true of all of them.
 func (r *scoreReader) review(log Logger) {
+	if r.flags && !r.hasValues { // the list is longer than the sample, or the column would be unused
+		r.row.problems.Addf("%s: the column %s is empty: mark the suspects in it with 1, "+
+			"or remove it if all accounts are suspects", r.row.Name, r.list.Column)
+	}
 	where := "in the payments"
 	if r.banks.own != "" {
 		where = "among the accounts of " + r.banks.own

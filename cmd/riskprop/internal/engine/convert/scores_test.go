@@ -111,6 +111,9 @@ func TestScoreLists(t *testing.T) {
 		{"account,label,age\nK1,normal,3\nK2,fraud,4\n", scores{"south/K2": 1}, 2, `"label"`},
 		{",id,label,has_label\n5,K1,,False\n3,K2,1.0,True\n", scores{"south/K2": 1}, 2, `marked under "label"`},
 		{"account,label,age\nK1,,3\nK2,mule,4\n", scores{"south/K2": 1}, 2, `marked under "label"`},
+		{"probability,customer\n0.25,K2\n0,K1\n", scores{"south/K2": 0.25}, 2, `the scores under "probability"`},
+		{"fraud_confirmed,customer\n1,K2\n0,K1\n", scores{"south/K2": 1}, 2, `"fraud_confirmed"`},
+		{"account,suspect,sar_filed\nK1,yes,no\nK2,yes,yes\n", scores{"north/K1": 1, "south/K2": 1}, 2, ""},
 		{"account,fraud\nK1,0\nK2,0.25\n", scores{"south/K2": 0.25}, 2, `"fraud"`},
 		{"account,is_fraud,age\n" + strings.Repeat("K2,1,3\n", 20_000) + "K1,0,4\n", scores{"south/K2": 1}, 2, `"is_fraud"`},
 
@@ -120,6 +123,11 @@ func TestScoreLists(t *testing.T) {
 		{"account,label,age\nK1,smurf,3\nK2,mule,4\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"label"`},
 		{"account,is_fraud,fraud_risk\nK1,0,0.25\n", scores{"north/K1": 0.25}, 1, ""},
 		{"account,is_fraud,is_mule\nK2,1,1\n", scores{"south/K2": 1}, 1, `"is_mule"`},
+		{"account,reported,age\nK1,2026-01-03,3\nK2,,4\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"reported"`},
+		{"account,suspect\nK1,Smith\nK2,Jones\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"suspect"`},
+		{"account,nov_fraud\nK1,0\nK2,1\n", scores{"south/K2": 1}, 2, `"nov_fraud"`},
+		{"account,label\nK1,mule\nK2,scam\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"label"`},
+		{"account,initial_score,is_fraud\nK1,1,0\nK2,0,1\n", scores{"north/K1": 1}, 2, ""},
 		{"account,valid\nK1,0\nK2,1\n", scores{"south/K2": 1}, 2, `"valid"`},
 		{"account,is_fraud,score\nK1,0,0.25\n", scores{"north/K1": 0.25}, 1, ""},
 	} {
@@ -176,13 +184,19 @@ func TestRefusedScoreLists(t *testing.T) {
 		"account,suspect,high_risk\nK1,1,0\nK2,0,1\n":         `"suspect" and "high_risk"`,
 		"account,age,suspect\nK1,3,✓\nK2,4,\n":                `list.csv:2: column "suspect"`,
 		"account,age,is_fraud\nK1,3,Yes\nK2,4,No - cleared\n": `list.csv:3: column "is_fraud"`,
+		"not_fraud,customer\n0,K1\n1,K2\n":                    `list.csv:1: the column "not_fraud"`,
+		"account,fraud_free\nK1,1\nK2,0\n":                    `list.csv:1: the column "fraud_free"`,
+		"account,suspect,high_risk\nK1,1,0\nK2,1,1\n":         `"suspect" and "high_risk"`,
+		"account,flagged,is_fraud\nK1,1,0\nK2,1,1\n":          `"flagged" and "is_fraud"`,
+		"account,suspect\nK1,yes\nK2,✗\n":                     `list.csv:3: column "suspect"`,
+		"account,label\n" + strings.Repeat("K1,\n", 20_000):   `the column "label" is empty`,
 		"K4\n":                               "--banks",
 		"K1,K2,mallory\n":                    "list.csv:1: ",
 		"score\n0.5\n":                       "list.csv:",
 		"account,old_score,new_score\n7,0,1": "list.csv:1: ",
 	} {
 		if o := withScores(t, plainMap, "", list); o.err == nil || !strings.Contains(o.err.Error(), want) {
-			t.Errorf("%q: %v, want %q", list, o.err, want)
+			t.Errorf("%.99q: %v, want %q", list, o.err, want)
 		}
 	}
 }
@@ -201,7 +215,10 @@ func TestRowNumbersInScoreLists(t *testing.T) {
 		{"id,customer\n1,7\n7,9\n", "", `"id" and "customer"`},
 		{"index,node,score\n2,7,1\n7,9,1\n", "", `"index" and "node"`},
 		{"id,suspect\n7,2\n9,1\n", "", `"suspect" and "id"`},
-		{"id,num_accounts,score\n7,1,1\n9,2,1\n", "7,1 9,1", `the ids under "id"`},
+		{"id,num_accounts,score\n7,1,1\n9,2,1\n", "", `"num_accounts" and "id"`},
+		{"id,,score\n1,7,1\n2,9,1\n", "1,1 2,1", `the ids under "id"`},
+		{"nr,wallet\n1,7\n2,9\n", "", `"nr" and "wallet"`},
+		{"number,rank,score\n7,1,1\n9,2,1\n", "7,1 9,1", `the ids under "number"`},
 		{"id,holder\n1,Acme\n2,9\n", "", `"id" and "holder"`},
 		{"id,holder,score\n1,ACME LTD,1\n2,Birch,1\n", "1,1 2,1", `the ids under "id"`},
 		{"id,age,score\n1,7,1\n2,9,1\n", "1,1 2,1", `the ids under "id"`},

@@ -18,15 +18,17 @@ const suspicionWords = `fraud(e|ulent|ster)?|launder(er|ing)?|suspect(ed)?|suspi
 // These functions test column names that tabular.Fold has normalized.
 var (
 	// namesSuspicion matches names in which a set flag can only mean a suspect, such as is_fraud.
-	namesSuspicion = cell.Matcher(`^(is|ist|has|was)?(known|confirmed)?(money)?(` + suspicionWords +
-		`|sar|str|aml|bad|alert(ed)?|reported)(account|filed)?(fla?g|ind(icator)?|label|status|yn)?$|` +
+	namesSuspicion = cell.Matcher(`^(is|ist|has|was)?(known|confirmed|aml)?(money)?(` + suspicionWords +
+		`|sar|str|aml|bad|hit|alert(ed)?|reported)(account|filed)?(fla?g|ind(icator)?|label|status|yn)?$|` +
 		`^(label|flag|target|class)$`)
-	// mentionsSuspicion also matches names that may mean the opposite, such as not_fraud.
-	mentionsSuspicion = cell.Matcher(suspicionWords + `|^(is|has|no|not)?sar|^label`)
-	namesNegation     = cell.Matcher(`^(is)?no`)
+	// mentionsSuspicion also matches names whose meaning is unclear, such as fraud_checked.
+	mentionsSuspicion = cell.Matcher(suspicionWords + `|^(is|has)?(not?)?sar|^label`)
+	// deniesSuspicion matches names in which a set flag clears the account, such as not_fraud.
+	deniesSuspicion = cell.Matcher(`(not?|non|un|keine?|geen)(` + suspicionWords + `|sar)|free$`)
 
-	namesCount     = cell.Matcher(`^(no|nr|num|number)(of)?accounts$`)
-	namesRowNumber = cell.Matcher(`^(row|line|seq|s|sr)?(no|nr|num|number)?$|^(index|idx|rowid|unnamed0)$`)
+	// namesRowNumber also matches "#", which folds to the empty string.
+	namesRowNumber = cell.Matcher(`^((row|line|seq|s|sr)(no|nr|num|number)?|index|idx|rowid|unnamed0|)$`)
+	namesNumber    = cell.Matcher(`^(no|nr|num|number)$`)
 	namesID        = cell.Matcher(`(id|no|nr|num|number|ref)$|^(customer|client)$`)
 )
 
@@ -69,7 +71,13 @@ func (c *listColumn) all(test func(string) bool) bool {
 // namesAccounts reports whether c's name confirms that it holds the account ids.
 func (c *listColumn) namesAccounts() bool {
 	listsSuspects := strings.TrimSuffix(c.folded, "s") == "suspect" && !isBlank(c.values[0]) && !isFlag(c.values[0])
-	return listsSuspects || (accountRole.fits(c.folded) && accountRole.whole(c.folded) && !namesCount(c.folded))
+	return listsSuspects || (accountRole.fits(c.folded) && accountRole.whole(c.folded))
+}
+
+// mayBeFigure reports whether c, though named like a column of accounts, may hold a number of
+// accounts or a level of suspicion.
+func (c *listColumn) mayBeFigure() bool {
+	return c.all(isDigits) && (strings.HasSuffix(c.folded, "accounts") || !accountRole.fits(c.folded))
 }
 
 // countsRows reports whether the values, in any order, count up from 0 or 1.
@@ -91,9 +99,15 @@ func (c *listColumn) countsRows() bool {
 	return true
 }
 
+// isRowNumber reports whether c's name says that it numbers the rows. A name such as "nr" may mean
+// an account number too, so its values must agree.
+func (c *listColumn) isRowNumber() bool {
+	return namesRowNumber(c.folded) || (namesNumber(c.folded) && c.countsRows())
+}
+
 // isKey reports whether c holds row numbers, case numbers or the like, rather than scores.
 func (c *listColumn) isKey() bool {
-	if (c.folded == "id" || namesRowNumber(c.folded)) && c.countsRows() {
+	if (c.folded == "id" || c.isRowNumber()) && c.countsRows() {
 		return true
 	}
 	// A name such as "valid" only seems to end in id, so a column with a 0 may hold flags.
@@ -104,7 +118,7 @@ func (c *listColumn) isKey() bool {
 // must name different accounts. Numbers such as ages can do so by chance, so for numbers the name
 // of one of the two columns must support the choice.
 func (c *listColumn) rivals(id *listColumn, isAccount func(string) bool) bool {
-	supported := !c.all(isDigits) || namesID(c.folded) || holderRole.fits(c.folded) || namesRowNumber(id.folded)
+	supported := !c.all(isDigits) || namesID(c.folded) || holderRole.fits(c.folded) || id.isRowNumber()
 	if !supported || slices.Equal(c.values, id.values) {
 		return false
 	}
@@ -116,35 +130,35 @@ func (c *listColumn) rivals(id *listColumn, isAccount func(string) bool) bool {
 // marksSuspects reports whether c says which of the listed accounts are suspects.
 func (c *listColumn) marksSuspects() bool { return namesSuspicion(c.folded) && c.clearsSome() }
 
-// mayMarkSuspects reports whether c holds flags that concern a suspicion, whatever they mean.
-func (c *listColumn) mayMarkSuspects() bool {
-	return mentionsSuspicion(c.folded) && c.clearsSome() && c.all(func(text string) bool {
-		label := tabular.ClassifyLabel(text)
-		return label == tabular.Positive || label == tabular.Negative
-	})
+// flagsSuspicion reports whether c holds flags that concern a suspicion, whatever they mean, and
+// even if all are set.
+func (c *listColumn) flagsSuspicion() bool {
+	return (namesSuspicion(c.folded) || mentionsSuspicion(c.folded)) && c.all(isMark) && !c.all(isBlank)
 }
+
+// mayMarkSuspects reports whether ignoring c could turn accounts that it clears into suspects.
+func (c *listColumn) mayMarkSuspects() bool { return c.flagsSuspicion() && c.clearsSome() }
 
 // clearsSome reports whether c, read as labels, may clear an account. It does if it has a value
-// such as 0 or "no", flags that continue beyond the sample, or two kinds of value where a flag is
-// expected: empty cells beside flags or a single mark, or anything under a name such as is_fraud.
+// such as 0 or "no", or only marks, unless they all agree and the sample is complete.
 func (c *listColumn) clearsSome() bool {
 	isNegative := func(text string) bool { return !isBlank(text) && tabular.ClassifyLabel(text) == tabular.Negative }
-	if slices.ContainsFunc(c.values, isNegative) {
-		return true
-	}
-	filled := slices.DeleteFunc(slices.Clone(c.values), isBlank)
-	someBlank := 0 < len(filled) && len(filled) < len(c.values)
-	oneMark := len(slices.Compact(filled)) == 1
-	asksQuestion := strings.HasPrefix(c.folded, "is")
-	if c.hasOnlyFlags() {
-		return c.partial || someBlank
-	}
-	return (oneMark && someBlank) || (asksQuestion && !oneMark)
+	isLikeFirst := func(text string) bool { return text == c.values[0] || (isBlank(text) && isBlank(c.values[0])) }
+	agree := c.all(isLikeFirst) || c.all(statesSuspicion)
+	return slices.ContainsFunc(c.values, isNegative) || (c.all(isMark) && (c.partial || !agree))
 }
 
-// hasOnlyFlags reports whether every value is a Boolean or blank.
-func (c *listColumn) hasOnlyFlags() bool {
-	return c.all(func(text string) bool { return isBlank(text) || isFlag(text) })
+// statesSuspicion reports whether text is a label such as 1, "yes" or "scam".
+func statesSuspicion(text string) bool {
+	return tabular.ClassifyLabel(text) == tabular.Positive || namesSuspicion(tabular.Fold(text))
+}
+
+// isMark reports whether text looks like a cell in a column of flags. That includes an empty cell,
+// and forms that the reader of the list refuses, such as a tick or "Yes - confirmed".
+func isMark(text string) bool {
+	word, _, _ := strings.Cut(text, " ")
+	return statesSuspicion(text) || tabular.ClassifyLabel(text) == tabular.Negative || isFlag(word) ||
+		tabular.Fold(text) == ""
 }
 
 func isBlank(text string) bool { return text == "" || tabular.IsPlaceholder(text) }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/tables"
@@ -56,14 +57,16 @@ func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (Sc
 	}
 	several := len(t.Header) > 1
 	l.assign(columns.ListScore, func(c *listColumn) bool { return c.folded == "riskscore" })
+	// Flags such as high_risk do not outrank flags of suspicion, so a list with both is refused.
+	hasRiskFlags := slices.ContainsFunc(l.free, func(c *listColumn) bool {
+		return scoreRole.fits(c.folded) && !strings.Contains(c.folded, "score") && c.all(isMark)
+	})
 	l.assign(columns.ListScore, func(c *listColumn) bool {
-		// Flags such as high_risk do not outrank a column that marks the suspects.
-		flagsRisk := func(c *listColumn) bool { return scoreRole.fits(c.folded) && c.hasOnlyFlags() }
-		return several && (scoreRole.fits(c.folded) || (c.marksSuspects() && slices.ContainsFunc(l.free, flagsRisk)))
+		return several && (scoreRole.fits(c.folded) || (hasRiskFlags && c.flagsSuspicion()))
 	})
 	l.assign(columns.ListID, (*listColumn).namesAccounts)
 	named := l.chosen[columns.ListID]
-	confirmed := named != nil && (accountRole.fits(named.folded) || !named.all(isDigits)) // "suspect" may be a level
+	confirmed := named != nil && !named.mayBeFigure()
 	l.assign(columns.ListID, func(c *listColumn) bool { return c.folded == "id" })
 	l.assign(columns.ListID, func(c *listColumn) bool { return holderRole.fits(c.folded) })
 	l.assign(columns.ListBank, func(c *listColumn) bool {
@@ -71,9 +74,11 @@ func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (Sc
 	})
 	l.assign(columns.ListBank, func(c *listColumn) bool { return listBankRole.fits(c.folded) })
 	scoreIsNamed := l.chosen[columns.ListScore] != nil
-	l.assign(columns.ListScore, func(c *listColumn) bool { return several && c.marksSuspects() })
+	if several {
+		l.assignFlags()
+	}
 	if !confirmed {
-		l.guessID(isAccount)
+		l.guessID(isAccount, hasUnnamedColumn(t))
 	}
 	if !scoreIsNamed {
 		l.guessScore()
@@ -112,10 +117,35 @@ func (l *listSniffer) refuse(format string, args ...any) {
 	l.err = cmp.Or(l.err, fmt.Errorf(format, args...))
 }
 
+// assignFlags chooses the column that marks the suspects, unless there are scores. A column named
+// suspect decides. Otherwise one is needed only if it clears some accounts, and no other column may
+// then contradict it by marking them all.
+func (l *listSniffer) assignFlags() {
+	l.assign(columns.ListScore, func(c *listColumn) bool {
+		return c.folded == "suspect" && (c.marksSuspects() || c.flagsSuspicion())
+	})
+	if slices.ContainsFunc(l.free, (*listColumn).marksSuspects) {
+		l.assign(columns.ListScore, func(c *listColumn) bool {
+			return c.marksSuspects() || (namesSuspicion(c.folded) && c.flagsSuspicion())
+		})
+	}
+}
+
+// hasUnnamedColumn reports whether t's current row has a value without a header. It ignores the
+// first field, in which data frames write their index.
+func hasUnnamedColumn(t *tables.Table) bool {
+	for field, name := range t.Header {
+		if field > 0 && name == "" && t.Row[field] != "" {
+			return true
+		}
+	}
+	return false
+}
+
 // guessID settles the id column if no name confirms it. A column named id, or the first one, may
 // only number the rows, and low numbers may match accounts by chance. The choice is therefore
-// checked against the other columns.
-func (l *listSniffer) guessID(isAccount func(string) bool) {
+// checked against the other columns. hasUnnamed says that some of them have no name.
+func (l *listSniffer) guessID(isAccount func(string) bool, hasUnnamed bool) {
 	unsure := l.chosen[columns.ListID] == nil
 	if unsure && len(l.free) == 0 {
 		l.refuse("no column has the account ids: add one, and name it account")
@@ -129,6 +159,9 @@ func (l *listSniffer) guessID(isAccount func(string) bool) {
 	switch {
 	case rival >= 0 && !slices.ContainsFunc(id.values, isAccount):
 		l.take(columns.ListID, l.free[rival])
+		if !id.isKey() { // it may hold the scores
+			l.free = append(l.free, id)
+		}
 		unsure = true
 	case rival >= 0 && l.mayNumberRows(id):
 		l.refuse("the columns %s and %s both match accounts, and one may only number the rows: "+
@@ -137,7 +170,7 @@ func (l *listSniffer) guessID(isAccount func(string) bool) {
 		l.guesses = append(l.guesses, fmt.Sprintf("the ids under %s (although %s matches accounts too)",
 			ledger.Quote(id.name), ledger.Quote(l.free[rival].name)))
 		return
-	case len(l.free) > 0 && id.all(isDigits):
+	case (len(l.free) > 0 || hasUnnamed) && id.all(isDigits):
 		unsure = true
 	}
 	if unsure {
@@ -150,7 +183,7 @@ func (l *listSniffer) guessID(isAccount func(string) bool) {
 // two columns of numbers, which gives no other clue.
 func (l *listSniffer) mayNumberRows(id *listColumn) bool {
 	isPair := len(l.free) == 1 && l.free[0].all(isDigits) && l.chosen[columns.ListScore] == nil
-	return id.all(isDigits) && (id.countsRows() || namesRowNumber(id.folded) || isPair)
+	return id.all(isDigits) && (id.countsRows() || id.isRowNumber() || isPair)
 }
 
 // guessScore settles the score column if no name suggests a score. Ignoring a column of flags or
@@ -164,7 +197,7 @@ func (l *listSniffer) guessScore() {
 	if len(l.free) == 1 {
 		l.assign(columns.ListScore, func(c *listColumn) bool {
 			_, err := tabular.ParseScore(c.values[0])
-			isInverted := namesNegation(c.folded) && c.mayMarkSuspects()
+			isInverted := deniesSuspicion(c.folded) && c.mayMarkSuspects()
 			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey() && !isInverted)
 		})
 	}
