@@ -224,7 +224,7 @@ func (r *Result) html() []byte {
 }
 
 func (r *Result) render(p reportView) []byte {
-	explain := r.explainer()
+	explain, earned := r.explainer(), r.earnedView()
 	return htmlreport.Render(p, template.FuncMap{
 		"amountsWarning": Match.amountsWarning,
 		"isolation":      r.ledger.Isolation,
@@ -239,7 +239,7 @@ func (r *Result) render(p reportView) []byte {
 		"graph": r.graph, "inBackground": r.inBackground,
 		"mainSource": explain.mainSource, "rankLine": explain.rankLine, "arithmetic": explain.explainScore,
 		"linked": (*Entry).isFlagged, "atOne": Entry.isMarkedAtOne, "outsider": r.Run.outsider,
-		"earned": r.earnedView, "alone": r.listedAlone,
+		"earned": func() earnedView { return earned }, "alone": r.listedAlone,
 		"rows": r.rowCounts, "idle": r.idle, "revealed": r.revealed,
 		"settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions, "file": r.Run.FileName,

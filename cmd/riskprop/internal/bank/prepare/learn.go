@@ -54,7 +54,7 @@ func (o Options) learnAndMove(ctx context.Context, u *ui.UI, stage string, r *co
 // train trains a model on f's suspects, and writes its scores and reasons to f's folder, dir. If
 // the bank has too few suspects or other accounts, it changes nothing and returns a nil quality.
 func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.Quality, error) {
-	if len(f.Suspects) < learn.MinReported { // saves reading the payments again
+	if !hasEnoughSuspects(f) { // saves reading the payments again
 		return nil, nil
 	}
 	input, features, err := folders.Features(ctx, u, dir, f.Bank)
@@ -117,27 +117,25 @@ func (m models) count() (n int) {
 	return n
 }
 
-// report says which banks have a model, and how good it is. Without --learn, it suggests that flag
-// if a bank has enough suspects.
+// report says which banks have a model, and how good it is.
 func (m models) report(u *ui.UI, list []convert.Folder) {
 	var tooFew []string
 	for _, f := range list {
-		switch quality := m[f.Bank].Quality; {
-		case m == nil && len(f.Suspects) >= learn.MinReported:
-			u.Say("To find accounts that behave like the suspects too, prepare again with --learn.")
-			return
-		case quality != nil:
-			u.Say("Trained the model of %s on %d suspects. "+
-				"Cross-validated: average precision %s, base rate %s, AUC %.2f.",
-				f.Bank, len(f.Suspects), human.Percent(quality.AveragePrecision), human.Percent(quality.BaseRate),
-				quality.AUC)
-			u.WarnOfChance(*quality, "the model of "+f.Bank, "suspects")
-		case m != nil:
+		quality := m[f.Bank].Quality
+		if quality == nil {
 			tooFew = append(tooFew, fmt.Sprintf("%s (%s)", f.Bank, human.Count(len(f.Suspects), "suspect")))
+			continue
 		}
+		u.Say("Trained the model of %s on %d suspects. Cross-validated: average precision %s, base rate %s, AUC %.2f.",
+			f.Bank, len(f.Suspects), human.Percent(quality.AveragePrecision), human.Percent(quality.BaseRate),
+			quality.AUC)
+		u.WarnOfChance(*quality, "the model of "+f.Bank, "suspects")
 	}
 	if tooFew != nil {
 		u.Say("A model needs %d suspects and %[1]d other accounts, so the plain list is kept at %s.",
 			learn.MinReported, human.List(tooFew))
 	}
 }
+
+// hasEnoughSuspects reports whether f's bank has the suspects that training requires.
+func hasEnoughSuspects(f convert.Folder) bool { return len(f.Suspects) >= learn.MinReported }

@@ -3,6 +3,7 @@ package prepare
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
@@ -42,7 +43,11 @@ func report(u *ui.UI, dir string, r *convert.Result, trained models, pooled bool
 	}
 	reportTotals(u, r)
 	reportFolders(u, r.Folders)
-	trained.report(u, r.Folders)
+	if trained != nil {
+		trained.report(u, r.Folders)
+	} else if slices.ContainsFunc(r.Folders, hasEnoughSuspects) {
+		u.Say("To find accounts that behave like the suspects too, prepare again with --learn.")
+	}
 	u.Say("Wrote %s. To inspect it: riskprop check --data %s",
 		dir, human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
 	reportNext(u, dir, r, pooled)

@@ -69,14 +69,14 @@ type scoreReader struct {
 
 	flags     bool // see [sniff.ScoreListLayout.Flags]
 	hasUnused bool // the list has a column without a role
-	hasValues bool // the column of scores or flags has a cell that is not empty
+	hasValues bool // the column of flags has a cell that is not empty
 
 	unknown    map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
 	unmatched  tally                           // counts the accounts in unknown
 	folderless tally                           // counts listed accounts at banks that get no folder
 }
 
-// begin reads the first row, locates the columns with its help, and adds it.
+// begin reads the first row, locates the columns, and adds the row.
 func (r *scoreReader) begin(log Logger) error {
 	row := r.row
 	row.IsData = func(cells []string) bool { // an account may be named Total
@@ -171,21 +171,34 @@ func (r *scoreReader) add() {
 
 // score returns the initial score that the current row gives its account.
 func (r *scoreReader) score() string {
-	row := r.row
-	if !row.has(columns.ListScore) {
+	if !r.row.has(columns.ListScore) {
 		return SuspectScore
 	}
-	r.hasValues = r.hasValues || row.text(columns.ListScore) != ""
-	x, err := tabular.ParseScore(row.text(columns.ListScore))
-	isNumber := err == nil
-	switch {
-	case !r.flags, isNumber && x != 0 && x != 1: // a column named "fraud" may hold probabilities
-		r.list.HasScores = true
-		return row.score()
-	case isNumber && x == 1, !isNumber && row.isPositive(columns.ListScore, row.labelIn(columns.ListScore)):
-		return SuspectScore
+	if r.flags {
+		if score, isFlag := r.flag(); isFlag {
+			return score
+		}
 	}
-	return "0"
+	r.list.HasScores = true
+	return r.row.score()
+}
+
+// flag returns the score that the current row's flag represents. isFlag is false for a number other
+// than 0 and 1, since a column named "fraud" may hold probabilities.
+func (r *scoreReader) flag() (score string, isFlag bool) {
+	text := r.row.text(columns.ListScore)
+	r.hasValues = r.hasValues || text != ""
+	x, err := tabular.ParseScore(text)
+	set := x == 1
+	if err != nil {
+		set = r.row.isPositive(columns.ListScore, r.row.labelIn(columns.ListScore))
+	} else if x != 0 && x != 1 {
+		return "", false
+	}
+	if set {
+		return SuspectScore, true
+	}
+	return "0", true
 }
 
 // suspectsAt returns the ids of the suspects at bank, or nil if the list has scores.
