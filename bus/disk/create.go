@@ -18,6 +18,10 @@ type File struct {
 	Mode fs.FileMode // exact permissions set by CreateAll; Output ignores this field
 
 	Text func(io.Writer) error // optional function that streams the content; Output uses it instead of Data
+
+	// BeforeRename, if set, is called by Output with the temporary and the final path, once all files
+	// are complete and before any is renamed. An error cancels the write.
+	BeforeRename func(temporary, path string) error
 }
 
 // File permissions.

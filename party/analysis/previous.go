@@ -87,7 +87,8 @@ func (r *Result) compareRuns(a, b store.Run) int {
 var ErrOtherAccounts = errors.New("no accounts in common with this run")
 
 // Follow links r to an earlier run of the bank, whose scores.csv or folder is path. Open alerts
-// that were also alerts in that run are marked as repeated. Errors may contain account ids.
+// that were also alerts in that run are marked as repeated. If its cases.csv is missing or
+// unreadable, its alerts are estimated from its scores. Errors may contain account ids.
 func (r *Result) Follow(path string) error {
 	path = findScores(path)
 	dir := filepath.Dir(path)
@@ -101,10 +102,7 @@ func (r *Result) Follow(path string) error {
 	case r.Run.month() != "" && run.month() > r.Run.month():
 		return fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
 	}
-	alerts, err := readAlerts(filepath.Join(dir, run.FileName(CasesFile)), scores)
-	if err != nil {
-		return err
-	}
+	alerts := r.readAlerts(filepath.Join(dir, run.FileName(CasesFile)), scores)
 	p := &previous{Run: run, Name: cmp.Or(run.Parameters["covers"], run.month(), dir), Recorded: alerts != nil,
 		current: r.ledger, accounts: make([]standing, len(r.ledger.Accounts))}
 	current := make([]ledger.Score, len(r.ledger.Accounts))
@@ -113,7 +111,7 @@ func (r *Result) Follow(path string) error {
 	}
 	both := [2][]ledger.Score{current, scores}
 	if err := alignIDs([2]string{"this run", path}, both, run.Data == r.Run.Data); err != nil {
-		return err
+		return unusable(err)
 	}
 	joint, ranks := openRanking(scores), make([]int, len(scores))
 	parallel.Each(len(scores), stride, func(i int) { ranks[i], _ = joint.of(scores[i].Final) })
@@ -167,9 +165,9 @@ func inferAlerts(run Run, scores []ledger.Score) map[int]bool {
 }
 
 // readAlerts returns the alerts in the cases.csv at path as indices into scores, which must be
-// sorted by id. It returns nil if the file does not exist.
-func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
-	const remedy = "restore the original file, or remove it"
+// sorted by id. It returns nil if the file is missing, and warns and returns nil if it is
+// unreadable.
+func (r *Result) readAlerts(path string, scores []ledger.Score) map[int]bool {
 	alerts := make(map[int]bool)
 	err := eachRow(path, []string{"id", "role"}, 2, func(cells []string) error {
 		if alert, err := isAlert(cells[1]); !alert {
@@ -182,10 +180,15 @@ func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 		alerts[at] = true
 		return nil
 	})
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, fmt.Errorf("%w: %s", err, remedy)
+	if err == nil {
+		return alerts
 	}
-	return alerts, nil
+	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // the cause may quote an id or a note
+		err = fmt.Errorf("%s: invalid role or account", value.Where)
+	}
+	if !errors.Is(err, fs.ErrNotExist) && r.Warn != nil {
+		r.Warn("%v; until the file is corrected or rebuilt with riskprop report, "+
+			"that run's alerts are estimated from its scores", err)
+	}
+	return nil
 }

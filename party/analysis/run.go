@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"io"
 	"math"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -239,6 +237,10 @@ type Result struct {
 	// commands are run outside that file's folder.
 	RunFolder, ReportFolder, Config string
 
+	// Warn, if set, receives warnings about tables that a person has edited; see [Result.Files] and
+	// [Result.Follow]. They contain no account ids.
+	Warn func(format string, args ...any)
+
 	ledger    *ledger.Ledger                // the bank's data in compact form; its Payments field is never nil
 	network   *network                      // graph built from ledger
 	previous  *previous                     // earlier run to compare with; nil unless Follow was called
@@ -338,62 +340,4 @@ func (r Run) resultAlone(l *ledger.Ledger) *Result {
 		scores[i].Local = l.Rules.Neighbourhood
 	}
 	return newResult(r, l, scores)
-}
-
-// Paths returns the paths of the result files in folder.
-func Paths(folder string) []string {
-	return append([]string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile)},
-		ReportPaths(folder)...)
-}
-
-// ReportPaths returns the subset of [Paths] that can be regenerated from the other files and the
-// bank's data.
-func ReportPaths(folder string) []string {
-	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile),
-		filepath.Join(folder, GraphFile), filepath.Join(folder, earnedFile)}
-}
-
-// JointPaths is like Paths but adds unmatched.csv, which a joint run also writes.
-func JointPaths(folder string) []string {
-	return append(Paths(folder), filepath.Join(folder, UnmatchedFile))
-}
-
-// Size returns a generous estimate of the total size of the result files, in bytes.
-func Size(accounts int) int64 {
-	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(topCount(accounts)) + 250*int64(accounts)
-}
-
-// Write writes the files returned by [Result.Files] to dir with owner-only permissions. Existing
-// files are replaced only after all new ones are complete.
-func (r *Result) Write(dir string) error {
-	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
-}
-
-// Files returns the result's output files, with paths under folder. It does not write them.
-func (r *Result) Files(folder string) []disk.File {
-	paths := Paths(folder)
-	paths[0] = filepath.Join(folder, r.Run.FileName(config.ScoresFile))
-	scores := func(to io.Writer) error { return writeScores(to, r.Run, r.Accounts) }
-	run := r.Run
-	run.DataFolder = relativePath(r.RunFolder, r.Folder)
-	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: run.marshal()}}
-	// Write the alerts that [Result.Freeze] recorded before writing cases.csv. Freeze does nothing
-	// once cases.csv exists, so in the opposite order an interruption could lose the alerts.
-	if r.own.state == stateRecorded {
-		path := filepath.Join(folder, r.Run.FileName(FrozenFile))
-		list = append(list, disk.File{Path: path, Data: marshal(r.own.frozen)})
-	}
-	list = append(list, r.ReportFiles(folder)...)
-	if r.unmatched != nil {
-		list = append(list, r.unmatched(folder))
-	}
-	return list
-}
-
-// ReportFiles is like [Result.Files] but returns only the files listed by [ReportPaths].
-func (r *Result) ReportFiles(folder string) []disk.File {
-	path := func(name string) string { return filepath.Join(folder, r.Run.FileName(name)) }
-	return []disk.File{{Path: path(ReportFile), Data: r.html()},
-		{Path: path(CasesFile), Text: r.writeCases}, {Path: path(GraphFile), Text: r.writeGraph},
-		{Path: path(earnedFile), Data: marshal(r.Earned())}}
 }

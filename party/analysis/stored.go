@@ -1,11 +1,11 @@
 package analysis
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"math"
 	"path/filepath"
 	"slices"
@@ -52,7 +52,7 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	var scores []ledger.Score
 	var dataErr error
 	parallel.Do(
-		func() { scores, err = ReadScores(scoresFile) },
+		func() { scores, err = readScoresOf(run, scoresFile) },
 		func() { l, data, dataErr = readData(reader, data, filepath.Dir(scoresFile), run) })
 	if err := cmp.Or(err, dataErr); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 		err = checkBasis(run, scores)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: restore the original file", scoresFile, err)
+		return nil, unusable(fmt.Errorf("%s: %w: restore the original file", scoresFile, err))
 	}
 	fromOtherMethod := func(s ledger.Score) bool { return s.G != 0 || (s.Local && run.AlertShare == 0) }
 	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, fromOtherMethod) {
@@ -79,8 +79,9 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	r.Folder, r.RunFolder = data, filepath.Dir(scoresFile)
 	r.Limits.Capacity = capacityOf(data)
 	r.own = readStoredRun(run.storedIn(filepath.Dir(scoresFile)))
-	if err := r.checkColumns(scoresFile); err != nil {
-		return nil, err
+	// Malformed rows are notes, since readScoresOf has found the row of every account.
+	if err := r.checkColumns(scoresFile); err != nil && !errors.Is(err, errMalformedRow) {
+		return nil, unusable(err)
 	}
 	return r, nil
 }
@@ -168,16 +169,57 @@ func ReadScores(path string) ([]ledger.Score, error) {
 	return ledger.ParseScores(ledger.File{Name: path, Data: text})
 }
 
+// ErrUnusableScores is wrapped by [Read] and [Result.Follow] if a scores.csv is missing, or no
+// longer holds the scores of its run.
+var ErrUnusableScores = errors.New("unusable scores")
+
+// unusable wraps ErrUnusableScores in err, without changing the message.
+func unusable(err error) error { return fmt.Errorf("%.0w%w", ErrUnusableScores, err) }
+
+// readScoresOf reads run's scores.csv. If the file has one row for each account, it skips any
+// lines of notes that a person has added.
+func readScoresOf(run Run, path string) ([]ledger.Score, error) {
+	text, err := disk.ReadText(path)
+	if _, failed := errors.AsType[*fs.PathError](err); failed && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err // the content may be intact
+	} else if err != nil {
+		return nil, unusable(err)
+	}
+	accounts := run.Data.Accounts
+	scores := make([]ledger.Score, 0, min(max(accounts, 0), len(text)/10)) // run.json may be wrong
+	err = ledger.EachScore(ledger.File{Name: path, Data: text}, func(_ int, s ledger.Score) error {
+		scores = append(scores, s)
+		return nil
+	})
+	if err != nil && (len(scores) != accounts || countScoredRows(path, text) != accounts) {
+		return nil, unusable(err)
+	}
+	parallel.Sort(scores, func(a, b ledger.Score) int { return compareID(a, b.ID) })
+	return scores, nil
+}
+
+// countScoredRows returns the number of rows in text, the contents of a scores.csv, that have an
+// initial score. Unlike a line of notes, such a row must be a valid account.
+func countScoredRows(path string, text []byte) (rows int) {
+	_ = eachRowOf(path, text, []string{"id", "initial_score"}, 2, func(_ *tabular.Reader, cells []string) error {
+		if _, err := tabular.ParseScore(cells[1]); err == nil {
+			rows++
+		}
+		return nil
+	}) // rows that cannot be read are not counted
+	return rows
+}
+
 // readStored reads a scores.csv, and the run.json beside it.
 func readStored(path string) (Run, []ledger.Score, error) {
 	run, err := readRun(filepath.Dir(path))
 	if err != nil {
 		return run, nil, err
 	}
-	scores, err := ReadScores(path)
+	scores, err := readScoresOf(run, path)
 	if err == nil && len(scores) != run.Data.Accounts {
-		err = fmt.Errorf("%s has %s, but its run had %d: restore the original file",
-			path, human.Count(len(scores), "account"), run.Data.Accounts)
+		err = unusable(fmt.Errorf("%s has %s, but its run had %d: restore the original file",
+			path, human.Count(len(scores), "account"), run.Data.Accounts))
 	}
 	return run, scores, err
 }
@@ -243,48 +285,4 @@ func readRun(dir string) (Run, error) {
 		return run, fmt.Errorf("%s: invalid number of iterations or periods", path)
 	}
 	return run, nil
-}
-
-// eachRow calls do for each row of a CSV file, passing the cells of the named columns. columns[0]
-// is the id column. columns[required:] are optional and yield empty cells if missing. Errors from
-// do are prefixed with the path and line.
-func eachRow(path string, columns []string, required int, do func(cells []string) error) error {
-	text, err := disk.ReadText(path)
-	if err != nil {
-		return err
-	}
-	return eachRowOf(path, text, columns, required, func(_ *tabular.Reader, cells []string) error { return do(cells) })
-}
-
-// eachRowOf is like [eachRow] but takes the file's contents in text.
-func eachRowOf(path string, text []byte, columns []string, required int,
-	do func(*tabular.Reader, []string) error) error {
-	rows, err := tabular.NewReader(path, bytes.NewReader(text),
-		tabular.Options{IsHeader: tabular.HasColumns(columns[:required]...)})
-	if err != nil {
-		return err
-	}
-	fields, cells := make([]int, len(columns)), make([]string, len(columns))
-	for i, name := range columns {
-		fields[i] = tabular.Column(rows.Header, name)
-		if fields[i] < 0 && i < required {
-			return fmt.Errorf("%s: the column %s is missing", path, name)
-		}
-	}
-	rows.Use(fields...)
-	rows.Keys(fields[0])
-	for err = rows.Next(); err == nil; err = rows.Next() {
-		for i, field := range fields {
-			if field >= 0 {
-				cells[i] = rows.Row[field]
-			}
-		}
-		if err := do(rows, cells); err != nil {
-			return fmt.Errorf("%s:%d: %w", path, rows.Line, err)
-		}
-	}
-	if err == io.EOF {
-		return nil
-	}
-	return err
 }

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"time"
 
+	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
@@ -68,7 +69,11 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		s.Record.Visible = w.showsReports
 	}
 	s.Damaged = store.CheckData(w.folders.Dir(w.month), store.DataFiles...) != nil
-	s.Results = w.files().HasWholeScores(w.record)
+	s.Results = w.reports.HasJointResult(w.month, w.record)
+	if w.record.Finished() && !s.Results && s.Terms.Owns(w.record.Session) {
+		w.notifier.WarnOnce("%s or %s in %s is missing, incomplete or unreadable, and must be recovered from the log",
+			config.ScoresFile, analysis.RunFile, w.files().RunDir(w.record.Session))
+	}
 	if w.DryRun {
 		s.Mode = step.DryRun
 	}

@@ -34,7 +34,7 @@ func (w *monthWork) updateLocalReport(next step.Step) {
 
 func (w *monthWork) hasJointResult() bool {
 	record, _ := w.folders.Record(w.month) // w.snapshot reports this error
-	return record.Finished() && w.files().HasWholeScores(record)
+	return w.reports.HasJointResult(w.month, record)
 }
 
 // dropLedger frees the in-memory ledger. It is reloaded when the session needs it.

@@ -11,7 +11,6 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
-	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
@@ -164,7 +163,6 @@ func (w *monthWork) recordResults(session string) error {
 	}
 	record.Session = session
 	record.Labels = w.reports.InputsDigest(w.month, w.attempt.outcomes)
-	w.files().RecordResults(&record, config.ScoresFile, analysis.RunFile, analysis.ReportFile, analysis.CasesFile)
 	return store.WriteRecord(w.dir, record)
 }
 

@@ -15,6 +15,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/monthreport"
@@ -26,6 +27,9 @@ import (
 // ranking.
 const unrankedFile = "scores-unranked.csv"
 
+// tables protects the tables that the run writes without an [analysis.Result].
+func (r *run) tables() store.Tables { return store.Tables{Warn: notify.Warn(r.Hooks)} }
+
 // results returns the result files to write, scores first. To interpret the scores, it reloads the
 // data and reads the labels and the previous run. If a read fails, it returns an error along with
 // the files that can still be produced.
@@ -33,7 +37,8 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	l, err := r.reloadLedger(propagate.Rules(manifest).WithHubLimit(done.Report.HubLimit).Itemized(), digest)
 	if err != nil {
 		unranked := disk.File{Path: filepath.Join(r.session.ID, unrankedFile), Data: ledger.FormatScores(done.Scores)}
-		return []disk.File{unranked}, fmt.Errorf("no ranks and no report were written: %w. Restore the data", err)
+		err = fmt.Errorf("no ranks and no report were written: %w. Restore the data", err)
+		return r.tables().Guard(unranked), err
 	}
 	r.Notify(Activity, "writing the report")
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
@@ -42,6 +47,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	dir, _ := r.data.(Dir)
 	result.Folder = string(dir)
 	result.RunFolder = r.output.Path(r.session.ID)
+	result.Warn = notify.Warn(r.Hooks)
 	r.outcome.Result = result
 	if result.WhyEmpty() != "" { // omit the exact reason, to keep information about scores out of logs
 		r.Notify(Warning, "the result is empty, since there was no risk to rank by: see the report for what to do")
@@ -92,7 +98,9 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s has unknown labels or questionable lines: run riskprop check to list them", name)
 	case labels.ByID != nil:
-		r.Notify(Remark, "%s", labels.Summary)
+		// labels.Summary quotes the labels, which may be notes such as "cleared after a call with X".
+		r.Notify(Remark, "%s has outcomes for %s: run riskprop check to see how its labels are read",
+			name, human.Count(len(labels.Outcomes), "account"))
 	}
 	return labels, nil
 }
@@ -114,10 +122,10 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 	}
 	l, err := r.reloadLedger(propagate.Rules(manifest), digest)
 	if err == nil {
-		err = r.Config.Store().ClaimRunDir(r.session.ID, notify.Moved(r.Hooks))
+		err = r.Config.Store().ClaimRunDir(r.session.ID, notify.Warn(r.Hooks))
 	}
 	if err == nil {
-		err = r.output.Write(analysis.Unmatched(r.session.ID, l, m))
+		err = r.output.Write(r.tables().Guard(analysis.Unmatched(r.session.ID, l, m))...)
 	}
 	if err != nil {
 		r.Notify(Warning, "cannot write %s: %v", analysis.UnmatchedFile, err)
@@ -149,7 +157,7 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 // incomplete.
 func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32]byte, done *propagate.Done) error {
 	const remedy = "fix this and run the command again to recover the scores from the log"
-	if err := r.Config.Store().ClaimRunDir(r.session.ID, notify.Moved(r.Hooks)); err != nil {
+	if err := r.Config.Store().ClaimRunDir(r.session.ID, notify.Warn(r.Hooks)); err != nil {
 		return fmt.Errorf("%w: %s", err, remedy)
 	}
 	files, incomplete := r.results(m, digest, done)
@@ -189,7 +197,9 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	}
 	if r.Config.Scores != "" {
 		r.outcome.Scores = r.output.Path(r.session.ID, config.ScoresFile)
-		_ = os.Remove(r.output.Path(r.session.ID, unrankedFile)) // usually absent, and harmless if left behind
+		if unranked := r.output.Path(r.session.ID, unrankedFile); r.tables().Keep(unranked) == nil {
+			_ = os.Remove(unranked) // usually absent, and harmless if left behind
+		}
 	}
 	if r.Config.Scores != "" && r.labels == nil { // riskprop monthly prints the report's path itself
 		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))

@@ -17,7 +17,10 @@ var completeResult = []string{
 	"unmatched.csv",
 }
 
-// wantFiles checks that folder contains exactly the names in want, which must be sorted.
+const checksumsFile = ".riskprop-checksums.json"
+
+// wantFiles checks that folder contains exactly checksumsFile and the names in want, which must be
+// sorted.
 func (b *banks) wantFiles(t *testing.T, folder string, want ...string) {
 	t.Helper()
 	entries, err := os.ReadDir(b.path(folder))
@@ -25,7 +28,7 @@ func (b *banks) wantFiles(t *testing.T, folder string, want ...string) {
 	for _, entry := range entries {
 		names = append(names, entry.Name())
 	}
-	if err != nil || !slices.Equal(names, want) {
+	if err != nil || !slices.Equal(names, slices.Concat([]string{checksumsFile}, want)) {
 		t.Errorf("%s has %v, want %v: %v", folder, names, want, err)
 	}
 }
@@ -50,11 +53,20 @@ func TestDataThatChangeInASession(t *testing.T) {
 		t.Errorf("%v, %v", scores, err)
 	}
 
+	unranked := b.read(t, "scores-bob/run/scores-unranked.csv")
 	b.write(t, "bob/accounts.csv", accounts)
 	if a := b.runParty(t.Context(), "bob", "run.yaml", nil); a.err != nil {
 		t.Fatal(a.err)
 	}
 	b.wantFiles(t, "scores-bob/run", completeResult...)
+
+	b.write(t, "scores-bob/run/scores-unranked.csv", unranked+"a note\n")
+	if a := b.runParty(t.Context(), "bob", "run.yaml", nil); a.err != nil {
+		t.Fatal(a.err)
+	}
+	if kept := b.read(t, "scores-bob/run/scores-unranked.kept-1.csv"); kept != unranked+"a note\n" {
+		t.Errorf("the edited scores were kept as %q", kept)
+	}
 
 	complete := b.read(t, "scores-bob/run/scores.csv")
 	a := b.runParty(t.Context(), "bob", "run.yaml", changeBob)
@@ -79,13 +91,13 @@ func newMonths(t *testing.T) *banks {
 	})
 }
 
-// No report is written if the labels or the previous month's results are unreadable, because it
+// No report is written if the labels or the previous month's run.json are unreadable, because it
 // would show old alerts as new.
 func TestReportWithoutItsInputs(t *testing.T) {
 	long.Test(t)
 	const folder = "scores-alice/run-2026-11"
 	const previous = "scores-alice/run-2026-10/"
-	for _, file := range []string{"alice/labels.csv", previous + "cases.csv", previous + "run.json"} {
+	for _, file := range []string{"alice/labels.csv", previous + "run.json"} {
 		b := newMonths(t)
 		intact := b.read(t, file)
 		b.write(t, file, "acc-a1\n")

@@ -346,7 +346,7 @@ func TestPartyKilledWhileItWrites(t *testing.T) {
 	b.write(t, "scores-bob/run/.scores.csv.tmp", "half")
 	b.write(t, "scores-bob/run/.scores.csv.123.tmp", "half")
 	b.succeed(t, "run.yaml")
-	left, err := filepath.Glob(b.path("scores-bob/run/.*"))
+	left, err := filepath.Glob(b.path("scores-bob/run/.*.tmp"))
 	if err != nil || len(left) != 0 {
 		t.Errorf("left are %v, %v", left, err)
 	}

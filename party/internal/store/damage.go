@@ -52,27 +52,3 @@ func isShorter(path string, size int64) bool {
 	}
 	return info.Size() < size
 }
-
-// HasWholeScores is like [Bank.HasScores] for r's session, but treats truncated files as lost.
-func (b Bank) HasWholeScores(r step.Record) bool { return b.HasResults(r, scoresFile, runFile) }
-
-// HasResults reports whether each of the named result files of r's session exists, and is neither
-// empty nor shorter than r records.
-func (b Bank) HasResults(r step.Record, names ...string) bool {
-	return !slices.ContainsFunc(names, func(name string) bool {
-		info, err := os.Stat(filepath.Join(b.RunDir(r.Session), name))
-		return err != nil || info.Size() < max(1, r.Results[name])
-	})
-}
-
-// RecordResults stores the sizes of the named result files of r's session in r.
-func (b Bank) RecordResults(r *step.Record, names ...string) {
-	if r.Results == nil {
-		r.Results = make(map[string]int64)
-	}
-	for _, name := range names {
-		if info, err := os.Stat(filepath.Join(b.RunDir(r.Session), name)); err == nil {
-			r.Results[name] = info.Size()
-		}
-	}
-}

@@ -80,8 +80,8 @@ func (b Bank) Unsettled(m Month) bool {
 // Settle cleans up the old folder that [Bank.Replace] moved aside, even after a crash. If no
 // replacement was installed, the old folder is restored. If the old data are needed to audit a run
 // or failed attempt, Settle moves them to [Bank.KeptDir] and returns the session's ID. Otherwise it
-// moves users' files to the new folder and deletes the rest.
-func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
+// moves users' files and edited data files to the new folder, and deletes the rest.
+func (b Bank) Settle(m Month, warn Warn) (kept string, err error) {
 	dir := b.DataDir(m)
 	old, discarded := b.hiddenDir(m, replacedFolder), b.hiddenDir(m, discardedFolder)
 	if err := os.RemoveAll(discarded); err != nil || !Exists(old) {
@@ -97,11 +97,14 @@ func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	// Do not replace an unfinished session's archive, which holds the data that the session began
 	// with.
 	case record.Finished(), session != "" && !Exists(b.KeptDir(m, session)):
-		if err := moveAside(b.KeptDir(m, session), moved); err != nil {
+		if err := moveAside(b.KeptDir(m, session), warn); err != nil {
 			return "", err
 		}
 		_ = RemoveCache(old) // audits do not need the cache, but leaving it is harmless
 		return session, os.Rename(old, b.KeptDir(m, session))
+	}
+	if err := moveEdited(old, dir, record.Written, warn); err != nil {
+		return "", err
 	}
 	if err := moveForeign(old, dir); err != nil {
 		return "", err
@@ -123,12 +126,12 @@ func freePath(path string) string {
 	return path
 }
 
-// Moved is a callback that reports that a user's folder was renamed to resolve a name conflict.
-type Moved func(from, to string)
+// Warn is a callback that tells the user about a file or folder that riskprop has renamed.
+type Warn func(format string, args ...any)
 
 // moveAside renames the file or folder at path, if any, to an unused name. Treating the name
 // conflict as an error would hold up the other banks.
-func moveAside(path string, moved Moved) error {
+func moveAside(path string, warn Warn) error {
 	free := freePath(path)
 	if free == path {
 		return nil
@@ -139,7 +142,7 @@ func moveAside(path string, moved Moved) error {
 	if err := os.Rename(path, free); err != nil {
 		return err
 	}
-	moved(path, free)
+	warn("renamed %s to %s because riskprop needs the original name", path, free)
 	return nil
 }
 
@@ -154,12 +157,12 @@ func (b Bank) CheckRunOwner(session string) error {
 
 // ClaimRunDir frees the folder name for session's results. If a folder of that name holds the
 // results of a different session, ClaimRunDir renames it.
-func (b Bank) ClaimRunDir(session string, moved Moved) error {
+func (b Bank) ClaimRunDir(session string, warn Warn) error {
 	run := ReadRun(b.RunDir(session))
 	if b.Scores == "" || run.Err != nil || run.inPlace() {
 		return nil
 	}
-	return moveAside(run.Dir, moved)
+	return moveAside(run.Dir, warn)
 }
 
 // moveForeign moves users' files between data folders, appending keptSuffix to names that are taken
@@ -204,8 +207,8 @@ func RemoveCache(dir string) error {
 
 // ReplaceLocal replaces month m's local report, or removes it if files is nil. A crash may leave an
 // incomplete report. It never leaves a mix of old and new files, nor the HTML page without the
-// other files.
-func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
+// other files. Edited tables stay as kept copies.
+func (b Bank) ReplaceLocal(m Month, warn Warn, files ...disk.File) error {
 	dir := b.LocalDir(m)
 	if run := ReadRun(dir); run.Err == nil && (run.Local == nil || run.Bank != b.Name) {
 		return fmt.Errorf("%s contains other results: move them to another folder", dir)
@@ -216,7 +219,7 @@ func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 	}
 	defer removeIfEmpty(filepath.Dir(dir))
 	if files == nil {
-		return old.Remove()
+		return removeResults(old, warn)
 	}
 	stage, remove, err := disk.Stage(dir)
 	if errors.Is(err, fs.ErrNotExist) { // another month's invocation just removed the parent folder
@@ -230,7 +233,7 @@ func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 	if err := (disk.Output{Dir: stage, Private: true}).Write(files...); err != nil {
 		return err
 	}
-	if err := old.Remove(); err != nil {
+	if err := removeResults(old, warn); err != nil {
 		return err
 	}
 	for _, name := range localLayout {
@@ -240,4 +243,17 @@ func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
 		}
 	}
 	return disk.SyncFolder(dir)
+}
+
+// removeResults is like [Item.Remove], but keeps copies of edited tables.
+func removeResults(results Item, warn Warn) error {
+	if err := disk.CheckClosed(results.Own...); err != nil {
+		return err
+	}
+	for _, path := range results.Own {
+		if err := (Tables{Warn: warn}).Keep(path); err != nil {
+			return err
+		}
+	}
+	return results.Remove()
 }

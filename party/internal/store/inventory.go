@@ -48,6 +48,9 @@ func (v *inventory) addFolder(m Month, dir string, l layout) {
 	item, err := l.classify(dir)
 	item.Month = m
 	item.Bytes = size(item.Own)
+	for _, path := range item.Copies {
+		v.addWhole(m, path)
+	}
 	v.items = append(v.items, item)
 	v.errs = append(v.errs, err)
 }
@@ -114,6 +117,12 @@ func isEmpty(dir string) bool {
 	return err == nil && item.Foreign == nil
 }
 
+// hasOrphanCopies reports whether r's folder contains the kept copies of a removed local report.
+func hasOrphanCopies(r Run) bool {
+	item, _ := localLayout.classify(r.Dir) // an unreadable folder is treated as foreign
+	return r.Missing() && item.Copies != nil
+}
+
 // addData adds month m's data folder, its siblings, and the siblings of its parent folders below
 // the data root. Entries directly in the root are skipped unless their names contain m.
 func (v *inventory) addData(m Month) {
@@ -173,7 +182,7 @@ func (v *inventory) addRuns() {
 		case !v.include(m):
 		case joint:
 			v.addFolder(m, r.Dir, runLayout)
-		case r.Dir == v.LocalDir(m) && ((own && r.Local != nil) || isEmpty(r.Dir)):
+		case r.Dir == v.LocalDir(m) && ((own && r.Local != nil) || isEmpty(r.Dir) || hasOrphanCopies(r)):
 			v.addFolder(m, r.Dir, localLayout)
 		default:
 			v.addForeign(m, r.Dir)

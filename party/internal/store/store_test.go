@@ -95,7 +95,7 @@ func TestReplaceKeepsForeignFiles(t *testing.T) {
 	})
 	must(t, b.Replace(month, "new"))
 	for range 2 {
-		_, err := b.Settle(month, func(from, _ string) { t.Errorf("%s was in nobody's way", from) })
+		_, err := b.Settle(month, t.Errorf)
 		must(t, err)
 		wantFiles(t, "data/2026-10/a/accounts.csv=new", "data/2026-10/a/margin.csv.kept/letter=3",
 			"data/2026-10/a/monthly.json="+record, "data/2026-10/a/notes.txt.kept=2", "data/2026-10/a/notes.txt=4",
@@ -115,16 +115,17 @@ func TestReplaceLocalKeepsForeignFiles(t *testing.T) {
 		dir + "run.json": run, dir + "local-cases.csv": "old", dir + "local-report.html": "old", dir + "cases.csv": "1",
 	})
 	page := disk.File{Path: "local-report.html", Data: []byte("new")}
-	must(t, b.ReplaceLocal(month, page, disk.File{Path: runFile, Data: []byte(run)}))
-	wantFiles(t, dir+"cases.csv=1", dir+"local-report.html=new", dir+"run.json="+run)
-	must(t, b.ReplaceLocal(month))
-	wantFiles(t, dir+"cases.csv=1")
+	must(t, b.ReplaceLocal(month, t.Logf, page, disk.File{Path: runFile, Data: []byte(run)}))
+	const edited = dir + "local-cases.kept-1.csv=old"
+	wantFiles(t, dir+"cases.csv=1", edited, dir+"local-report.html=new", dir+"run.json="+run)
+	must(t, b.ReplaceLocal(month, t.Logf))
+	wantFiles(t, dir+"cases.csv=1", edited)
 
 	must(t, Write(dir+runFile, []byte(`{"bank":"a"}`))) // as written by "riskprop alone --out"
-	if b.ReplaceLocal(month, page) == nil {
+	if b.ReplaceLocal(month, t.Logf, page) == nil {
 		t.Error("other results are replaced")
 	}
-	wantFiles(t, dir+"cases.csv=1", dir+`run.json={"bank":"a"}`)
+	wantFiles(t, dir+"cases.csv=1", edited, dir+`run.json={"bank":"a"}`)
 }
 
 func TestSweepSparesForeignFolders(t *testing.T) {

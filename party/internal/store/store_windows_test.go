@@ -27,11 +27,13 @@ func TestWindowsOpenFileKeepsLocalReport(t *testing.T) {
 	b := newBank(t, map[string]string{
 		dir + "run.json": run, dir + "local-cases.csv": "old", dir + "local-report.html": "old",
 	})
-	replace := func() error { return b.ReplaceLocal(month, disk.File{Path: "local-report.html", Data: []byte("new")}) }
-	wantBlocked(t, dir+"local-cases.csv", replace, func() error { return b.ReplaceLocal(month) })
+	replace := func() error {
+		return b.ReplaceLocal(month, t.Logf, disk.File{Path: "local-report.html", Data: []byte("new")})
+	}
+	wantBlocked(t, dir+"local-cases.csv", replace, func() error { return b.ReplaceLocal(month, t.Logf) })
 	wantFiles(t, dir+"local-cases.csv=old", dir+"local-report.html=old", dir+"run.json="+run)
 	must(t, replace())
-	wantFiles(t, dir+"local-report.html=new")
+	wantFiles(t, dir+"local-cases.kept-1.csv=old", dir+"local-report.html=new")
 }
 
 func TestWindowsOpenFileKeepsFolders(t *testing.T) {

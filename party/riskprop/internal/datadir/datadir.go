@@ -123,7 +123,7 @@ func (f *Folders) Replace(month store.Month, with string) error {
 
 // finishReplace cleans up after a replacement of month's folder, including an interrupted one.
 func (f *Folders) finishReplace(month store.Month) error {
-	kept, err := f.Config.Store().Settle(month, notify.Moved(f.Hooks))
+	kept, err := f.Config.Store().Settle(month, notify.Warn(f.Hooks))
 	if kept != "" && err == nil {
 		f.Hooks.Notify(client.Info, "Moved the data of %s to %s.", kept, f.Config.Store().KeptDir(month, kept))
 	}

@@ -234,5 +234,6 @@ func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Re
 
 // samePayments reports whether folders a and b have identical transactions files.
 func samePayments(a, b string) bool {
-	return hashFile(filepath.Join(a, config.TransactionsFile)) == hashFile(filepath.Join(b, config.TransactionsFile))
+	hash := func(dir string) string { return store.HashFile(filepath.Join(dir, config.TransactionsFile)) }
+	return hash(a) == hash(b)
 }

@@ -1,16 +1,11 @@
 package inputs
 
 import (
-	"encoding/hex"
-	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/minio/highwayhash"
 
 	"riskprop/party/export"
 	"riskprop/party/internal/store"
@@ -66,7 +61,7 @@ func (e *Exports) backdate(month store.Month, files []export.File, reread bool) 
 		last := seen[name]
 		unchanged := last.Size == file.Size && last.Time == file.ModTime.UnixNano()
 		if reread || !unchanged {
-			hash := hashFile(filepath.Join(e.dir(month), file.Name))
+			hash := store.HashFile(filepath.Join(e.dir(month), file.Name))
 			if hash != "" && (hash != last.Hash || !unchanged) {
 				last = withContent(last, file, hash)
 				seen[name] = last
@@ -98,22 +93,4 @@ func withContent(last store.ExportFile, file export.File, hash string) store.Exp
 	next.Times = map[string]int64{hash: first}
 	maps.Copy(next.Times, last.Times)
 	return next
-}
-
-// hashFile returns the HighwayHash of a regular file, or "" if it cannot be read. The hash is only
-// used to compare the bank's own files, and SHA-256 would be several times slower.
-func hashFile(path string) string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a pipe would block
-		return ""
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return ""
-	}
-	defer file.Close()
-	hash, _ := highwayhash.New(make([]byte, highwayhash.Size)) // cannot fail: the key size is correct
-	if _, err := io.Copy(hash, file); err != nil {
-		return ""
-	}
-	return hex.EncodeToString(hash.Sum(nil))
 }

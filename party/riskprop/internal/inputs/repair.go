@@ -20,7 +20,7 @@ func describeFiles(dir string) map[string]step.File {
 	for _, name := range store.DataFiles {
 		path := filepath.Join(dir, name)
 		if info, err := os.Stat(path); err == nil && name != config.TotalsFile {
-			files[name] = step.File{Size: info.Size(), Hash: hashFile(path)}
+			files[name] = step.File{Size: info.Size(), Hash: store.HashFile(path)}
 		}
 	}
 	return files
@@ -91,10 +91,14 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 		// to describe the same payments.
 		if name == config.TotalsFile {
 			compared = config.TransactionsFile
-			want = cmp.Or(record.Written[compared].Hash, hashFile(filepath.Join(dir, compared)))
+			want = cmp.Or(record.Written[compared].Hash, store.HashFile(filepath.Join(dir, compared)))
 		}
-		if want != "" && hashFile(filepath.Join(fresh, compared)) == want {
-			files = append(files, copyOf(filepath.Join(fresh, name), name))
+		if want != "" && store.HashFile(filepath.Join(fresh, compared)) == want {
+			file := copyOf(filepath.Join(fresh, name), name)
+			file.BeforeRename = func(rebuilt, path string) error { // an edit may have shortened the file
+				return store.KeepData(path, rebuilt, path, record.Written[name], notify.Warn(b.Notifier.Hooks))
+			}
+			files = append(files, file)
 		}
 	}
 	if !b.Folders.DryRun {

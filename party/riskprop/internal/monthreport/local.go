@@ -15,6 +15,7 @@ import (
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
+	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
 )
 
@@ -50,7 +51,9 @@ func (w *Writer) Local(terms config.Terms) *Local {
 }
 
 // Remove deletes the report. Call it once the month has a joint result.
-func (l *Local) Remove() { l.warnOf(l.writer.Config.Store().ReplaceLocal(l.month)) }
+func (l *Local) Remove() {
+	l.warnOf(l.writer.Config.Store().ReplaceLocal(l.month, notify.Warn(l.writer.Notifier.Hooks)))
+}
 
 // refreshLocal updates an earlier month's local report with the latest outcomes.
 func (w *Writer) refreshLocal(month store.Month, free func()) {
@@ -155,6 +158,7 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	w.Notifier.Notify(client.Activity, "writing the local report")
 	result := mark.Result(manifest, banks, own)
 	result.Folder, result.RunFolder = data, dir
+	result.Warn = notify.Warn(w.Notifier.Hooks)
 	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
 		w.Notifier.Notify(client.Warning, "cannot compare the local report with the previous run: %v", err)
 	}
@@ -162,7 +166,7 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	result.ReadHistory(dir)
 	result.Labels = outcomes.Labels(own, result.Concerns())
 	result.Freeze()
-	if err := w.Config.Store().ReplaceLocal(month, result.Files("")...); err != nil {
+	if err := w.Config.Store().ReplaceLocal(month, notify.Warn(w.Notifier.Hooks), result.Files("")...); err != nil {
 		return err
 	}
 	w.Notifier.Notify(client.Info, "Wrote a local report from %s's data alone: %s",

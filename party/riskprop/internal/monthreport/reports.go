@@ -4,7 +4,6 @@
 package monthreport
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -15,7 +14,6 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/datadir"
@@ -29,6 +27,8 @@ type Writer struct {
 	Folders  *datadir.Folders
 	Labels   *outcomes.Reader
 	Notifier *notify.Notifier
+
+	checked scoresCheck // result of the last call of hasUsableScores
 }
 
 // Finish brings the report of a finished month up to date. The current argument is the ID of the
@@ -69,15 +69,20 @@ func (w *Writer) RefreshPrevious(current store.Month, free func()) {
 }
 
 // InputsDigest returns a digest of the report inputs that can change after month's run. These are
-// the outcomes, the configured number of alerts, and the sizes of earlier months' alerts.json
-// files. Repeating a run or restoring a backup can alter those files.
+// the outcomes, the configured number of alerts, the sizes of earlier months' alerts.json files,
+// and whether their scores were resized. Repeating, recovering or restoring a run can alter those
+// files.
 func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 	text := fmt.Appendln(nil, o.Digest, w.Config.Monthly.Alerts)
 	runs, _ := store.RunHeaders(w.Config.Scores) // the folder may not exist before the first run
 	for _, run := range runs {
 		info, err := os.Stat(run.Path(analysis.FrozenFile))
-		if err == nil && !run.Missing() && run.Month() < month {
-			text = fmt.Appendln(text, filepath.Base(run.Dir), info.Size())
+		if err != nil || run.Missing() || run.Month() >= month {
+			continue
+		}
+		text = fmt.Appendln(text, filepath.Base(run.Dir), info.Size())
+		if w.tables(run.Month()).IsResized(run.Path(config.ScoresFile)) {
+			text = fmt.Appendln(text, "resized")
 		}
 	}
 	return store.Digest(text)
@@ -86,21 +91,11 @@ func (w *Writer) InputsDigest(month store.Month, o *outcomes.Snapshot) string {
 // recoveryAdvice returns the remedy for a run of month whose results cannot be read. The month is
 // empty if it is unknown.
 func recoveryAdvice(month store.Month) string {
-	advice := "to recover the results of that run from the log, delete its " + config.ScoresFile + " and run it again"
+	advice := "to recover the results of that run from the log, run it again"
 	if month == "" {
 		return advice
 	}
 	return fmt.Sprintf("%s (with riskprop monthly, pass --month %s)", advice, month)
-}
-
-// hasReport reports whether the report and the cases of record's session are whole.
-func (w *Writer) hasReport(record step.Record) bool {
-	page, _ := os.ReadFile(filepath.Join(w.Config.Store().RunDir(record.Session), analysis.ReportFile))
-	if int64(len(page)) != record.Results[analysis.ReportFile] {
-		record.Results = nil // "riskprop report" may have replaced both files with shorter ones
-	}
-	complete := bytes.HasSuffix(bytes.TrimSpace(page), []byte("</html>"))
-	return complete && w.Config.Store().HasResults(record, analysis.CasesFile)
 }
 
 // refresh rebuilds the report and the cases of a finished month, if their inputs have changed or
@@ -115,7 +110,7 @@ func (w *Writer) refresh(month store.Month) error {
 	run := disk.Output{Dir: w.Config.Store().RunDir(record.Session), Private: true}
 	inputs := w.InputsDigest(month, outcomes)
 	current := record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts
-	if current && w.hasReport(record) {
+	if current && w.hasReport(month, run.Dir) {
 		return nil
 	}
 	if err := w.Folders.PointToLabels(dir, &record); err != nil {
@@ -126,10 +121,14 @@ func (w *Writer) refresh(month store.Month) error {
 	}
 	w.Notifier.Notify(client.Activity, "reading the run of %s", month)
 	result, err := analysis.ReadWith(w.Folders.Cache(dir), dir, run.Dir)
-	if err != nil {
-		return w.Notifier.Redact(err, "cannot read the run (run riskprop report for details): "+recoveryAdvice(month))
+	if errors.Is(err, analysis.ErrUnusableScores) { // do not wrap err, which may contain account IDs
+		return fmt.Errorf("%s is incomplete or unreadable: %s", run.Path(config.ScoresFile), recoveryAdvice(month))
+	} else if err != nil {
+		return w.Notifier.Redact(err, fmt.Sprintf("cannot read the run in %s or its data in %s: "+
+			"run riskprop report --month %s for details", run.Dir, dir, month))
 	}
 	w.Notifier.Notify(client.Activity, "writing the report of %s", month)
+	result.Warn = notify.Warn(w.Notifier.Hooks)
 	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
 		return err
 	}
@@ -143,10 +142,12 @@ func (w *Writer) refresh(month store.Month) error {
 	if err := run.Write(result.ReportFiles("")...); err != nil {
 		return err
 	}
-	w.Notifier.Notify(client.Info, "Rebuilt %s with the latest outcomes. %s",
-		run.Path(analysis.ReportFile), result.Summary())
+	why := " with the latest outcomes"
+	if current {
+		why = ", since it or " + analysis.CasesFile + " was missing or incomplete"
+	}
+	w.Notifier.Notify(client.Info, "Rebuilt %s%s. %s", run.Path(analysis.ReportFile), why, result.Summary())
 	record.Labels = inputs
-	w.Config.Store().RecordResults(&record, analysis.ReportFile, analysis.CasesFile)
 	return store.WriteRecord(dir, record)
 }
 
@@ -158,12 +159,16 @@ func FollowPrevious(result *analysis.Result, scores string, hooks client.Hooks) 
 	if previous == "" {
 		return nil
 	}
+	advice := recoveryAdvice(store.MonthOf(filepath.Base(previous), ""))
 	switch err := result.Follow(previous); {
+	case errors.Is(err, analysis.ErrUnusableScores):
+		hooks.Notify(client.Warning, "skipping the comparison with %s, whose %s is incomplete or unreadable: %s",
+			previous, config.ScoresFile, advice)
 	case errors.Is(err, analysis.ErrOtherAccounts):
 		hooks.Notify(client.Warning, "skipping the comparison with %s, which has different accounts", previous)
 	case err != nil: // do not wrap err, which may contain account IDs
 		return fmt.Errorf("cannot read the previous run in %s (run riskprop report for details): %s",
-			previous, recoveryAdvice(store.MonthOf(filepath.Base(previous), "")))
+			previous, advice)
 	}
 	return nil
 }

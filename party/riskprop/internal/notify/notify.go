@@ -29,8 +29,8 @@ func (n *Notifier) Redact(err error, text string) error {
 }
 
 // SeeDetails tells the user how to view details omitted when [Notifier.Detailed] is false.
-const SeeDetails = "details omitted because they name accounts: run riskprop monthly --dry-run, " +
-	"or riskprop report for a finished month"
+const SeeDetails = "details omitted because they name accounts: run riskprop monthly --dry-run " +
+	"without --json-logs, or riskprop report for a finished month"
 
 // WarnRedacted emits warnings in full if n.Detailed is set, and otherwise only their count.
 func (n *Notifier) WarnRedacted(about string, warnings []string) {
@@ -67,9 +67,7 @@ func Reading(hooks client.Hooks) func(file string, percent int) {
 	return func(file string, percent int) { Steps(hooks, "reading "+file, percent, 100) }
 }
 
-// Moved returns a callback that warns when riskprop renames a user's folder.
-func Moved(hooks client.Hooks) store.Moved {
-	return func(from, to string) {
-		hooks.Notify(client.Warning, "renamed %s to %s because riskprop needs the original name", from, to)
-	}
+// Warn returns a callback that emits warnings.
+func Warn(hooks client.Hooks) store.Warn {
+	return func(format string, args ...any) { hooks.Notify(client.Warning, format, args...) }
 }

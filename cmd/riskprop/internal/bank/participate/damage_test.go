@@ -48,6 +48,9 @@ func TestDamagedDataArePreparedAgain(t *testing.T) {
 		l.wantFile(data+file, whole)
 	}
 	l.wantFile(data+"notes.txt", "mine")
+	if copies := l.keptCopies(); copies != nil {
+		t.Errorf("truncated files were kept as %q", copies)
+	}
 
 	// Releases up to 0.6.0 recorded only the size of the transactions, in totals.json.
 	record := decoded[map[string]json.RawMessage](t, l.read(data+"monthly.json"))
@@ -146,7 +149,11 @@ func TestDamagedFilesOfASession(t *testing.T) {
 
 	l.step("a finished month", func(t *testing.T, l *league) {
 		whole := l.truncate(january + "transactions.csv")
-		l.runTogether("2025-01", "alice")
+		l.runKeeping("2025-01")
+		l.wantFile(january+"transactions.csv", whole)
+
+		l.edit(january+"transactions.csv", accountMark, "")
+		l.runKeeping("2025-01", "transactions.kept-1.csv")
 		l.wantFile(january+"transactions.csv", whole)
 	})
 

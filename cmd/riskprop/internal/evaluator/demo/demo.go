@@ -176,6 +176,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		report.Matching[bank] = outcome.Results[bank].Run.Matching
 		outcome.Results[bank].Freeze()
 		outcome.Results[bank].RunFolder = out.Path(bank)
+		outcome.Results[bank].Warn = u.Warn
 		if data == "" { // the commands suggested in the report need the example data on disk
 			outcome.Results[bank].Folder = out.Path(bank, exampleFolder)
 			files = append(files, exampleFiles(bank)...)

@@ -49,6 +49,7 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	result.RunFolder = out.Path(bank)
+	result.Warn = u.Warn
 	showCases(u, result)
 	if err := out.Write(result.Files(bank)...); err != nil {
 		return err

@@ -67,7 +67,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	u.Show("  reading earlier runs …")
-	previous, err := o.linkPrevious(r, o.Previous)
+	previous, err := o.linkPrevious(u, r, o.Previous)
 	if err != nil {
 		return err
 	}

@@ -96,7 +96,7 @@ func (o AskedOptions) Run(u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	if _, err := o.linkPrevious(r, ""); err != nil {
+	if _, err := o.linkPrevious(u, r, ""); err != nil {
 		return err
 	}
 	list, err := r.ReadRequest(o.File)

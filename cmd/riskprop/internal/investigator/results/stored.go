@@ -92,17 +92,21 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 	}
 	u.Show("  reading %s …", s.Data)
 	r, err := analysis.ReadWith(cache.Reader{Progress: u.ShowReading}, string(s.Data), string(s.Scores))
-	if err == nil && s.loaded != nil && s.loaded.Session != "" {
+	if err != nil {
+		return nil, err
+	}
+	r.Warn = u.Warn
+	if s.loaded != nil && s.loaded.Session != "" {
 		r.Config = s.loaded.File
 	}
-	if err == nil && r.Run.SupersededBy != "" {
+	if r.Run.SupersededBy != "" {
 		u.Warn("the run in %s is superseded, since its month was run again: use the results of %s",
 			s.folder(), human.Printable(r.Run.SupersededBy))
 	}
-	if err == nil && r.Run.Local != nil {
+	if r.Run.Local != nil {
 		u.Warn("%s has no joint result, only a local report from the bank's own data", s.folder())
 	}
-	return r, err
+	return r, nil
 }
 
 // read is like open, and also reads the current labels.
@@ -124,7 +128,7 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 // linkPrevious links r to the previous run and returns that run's folder, or "" if there is none.
 // It uses the given folder if one is specified. Otherwise it searches the sibling folders for the
 // latest earlier month.
-func (s storedRun) linkPrevious(r *analysis.Result, named flags.Folder) (string, error) {
+func (s storedRun) linkPrevious(u *ui.UI, r *analysis.Result, named flags.Folder) (string, error) {
 	runs := filepath.Join(s.folder(), "..")
 	if r.Run.Local != nil { // local reports are one level deeper; see config.Party.LocalFolder
 		runs = filepath.Join(runs, "..")
@@ -137,5 +141,10 @@ func (s storedRun) linkPrevious(r *analysis.Result, named flags.Folder) (string,
 	if other, _ := os.Stat(analysis.Folder(previous)); os.SameFile(this, other) {
 		return "", errors.New("--previous and --scores are the same run: specify an earlier run for --previous")
 	}
-	return analysis.Folder(previous), r.Follow(previous)
+	err := r.Follow(previous)
+	if named == "" && errors.Is(err, analysis.ErrUnusableScores) {
+		u.Warn("skipping the comparison with the previous run: %v", err)
+		return "", nil
+	}
+	return analysis.Folder(previous), err
 }

@@ -1,0 +1,73 @@
+package analysis
+
+import (
+	"io"
+	"path/filepath"
+
+	"riskprop/bus/disk"
+	"riskprop/party/config"
+	"riskprop/party/internal/store"
+)
+
+// Paths returns the paths of the result files in folder.
+func Paths(folder string) []string {
+	return append([]string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile)},
+		ReportPaths(folder)...)
+}
+
+// ReportPaths returns the subset of [Paths] that can be regenerated from the other files and the
+// bank's data.
+func ReportPaths(folder string) []string {
+	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile),
+		filepath.Join(folder, GraphFile), filepath.Join(folder, earnedFile)}
+}
+
+// JointPaths is like Paths but adds unmatched.csv, which a joint run also writes.
+func JointPaths(folder string) []string {
+	return append(Paths(folder), filepath.Join(folder, UnmatchedFile))
+}
+
+// Size returns a generous estimate of the total size of the result files, in bytes.
+func Size(accounts int) int64 {
+	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(topCount(accounts)) + 250*int64(accounts)
+}
+
+// Write writes the files returned by [Result.Files] to dir with owner-only permissions. Existing
+// files are replaced only after all new ones are complete.
+func (r *Result) Write(dir string) error {
+	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
+}
+
+// Files returns the result's output files, with paths under folder. It does not write them.
+// When [disk.Output] replaces a table that a person has edited, such as cases.csv, it first renames
+// that table to cases.kept-1.csv or the like, and calls r.Warn.
+func (r *Result) Files(folder string) []disk.File {
+	paths := Paths(folder)
+	paths[0] = filepath.Join(folder, r.Run.FileName(config.ScoresFile))
+	scores := func(to io.Writer) error { return writeScores(to, r.Run, r.Accounts) }
+	run := r.Run
+	run.DataFolder = relativePath(r.RunFolder, r.Folder)
+	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: run.marshal()}}
+	// Write the alerts that [Result.Freeze] recorded before writing cases.csv. Freeze does nothing
+	// once cases.csv exists, so in the opposite order an interruption could lose the alerts.
+	if r.own.state == stateRecorded {
+		path := filepath.Join(folder, r.Run.FileName(FrozenFile))
+		list = append(list, disk.File{Path: path, Data: marshal(r.own.frozen)})
+	}
+	list = append(list, r.ReportFiles(folder)...)
+	if r.unmatched != nil {
+		list = append(list, r.unmatched(folder))
+	}
+	return r.tables().Guard(list...)
+}
+
+func (r *Result) tables() store.Tables { return store.Tables{Data: r.Folder, Warn: r.Warn} }
+
+// ReportFiles is like [Result.Files] but returns only the files listed by [ReportPaths].
+func (r *Result) ReportFiles(folder string) []disk.File {
+	path := func(name string) string { return filepath.Join(folder, r.Run.FileName(name)) }
+	files := []disk.File{{Path: path(ReportFile), Data: r.html()},
+		{Path: path(CasesFile), Text: r.writeCases}, {Path: path(GraphFile), Text: r.writeGraph},
+		{Path: path(earnedFile), Data: marshal(r.Earned())}}
+	return r.tables().Guard(files...)
+}

@@ -1,0 +1,84 @@
+package store
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/party/internal/step"
+)
+
+// keptCopy matches the name of a kept copy, and captures the table's name without the extension. A
+// copy keeps the extension, so that a spreadsheet opens it.
+var keptCopy = regexp.MustCompile(`^(.+)\.kept-[1-9]\d*\.csv$`)
+
+// hasCopy reports whether name is that of a kept copy of one of l's tables.
+func (l layout) hasCopy(name string) bool {
+	match := keptCopy.FindStringSubmatch(name)
+	return match != nil && slices.Contains(l, match[1]+".csv")
+}
+
+// keep moves the file at from to a kept copy of the table at path, and warns unless warn is nil.
+func keep(from, path string, warn Warn) error {
+	kept := freeCopyPath(path)
+	if err := os.Rename(from, kept); err != nil {
+		return fmt.Errorf("cannot keep the edited %s: %w", path, err)
+	}
+	if warn != nil {
+		warn("%s was changed after riskprop wrote it: kept that version as %s", path, kept)
+	}
+	return disk.SyncFolder(filepath.Dir(kept))
+}
+
+// moveEdited moves the kept copies from one data folder to another, and adds a kept copy of each
+// data file that differs from its hash in written.
+func moveEdited(from, to string, written map[string]step.File, warn Warn) error {
+	old, err := dataLayout.classify(from)
+	if err != nil {
+		return err
+	}
+	for _, path := range old.Copies {
+		target := filepath.Join(to, filepath.Base(path))
+		if Exists(target) {
+			target = freeCopyPath(keptCopy.ReplaceAllString(target, "$1.csv"))
+		}
+		if err := os.Rename(path, target); err != nil {
+			return err
+		}
+	}
+	for _, name := range DataFiles {
+		path := filepath.Join(to, name)
+		if err := KeepData(filepath.Join(from, name), path, path, written[name], warn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// KeepData moves the data file at old to a kept copy of path, unless it is as riskprop wrote it, or
+// only a truncated version of the file at replacement. Releases up to 0.6.0 recorded no hashes, so
+// their files are never kept.
+func KeepData(old, replacement, path string, written step.File, warn Warn) error {
+	if written.Hash == "" || !hasContent(old) {
+		return nil
+	}
+	now := describe(old)
+	if now.Hash != "" && (now.Hash == written.Hash || now == describeStart(replacement, now.Size)) {
+		return nil
+	}
+	return keep(old, path, warn)
+}
+
+// freeCopyPath returns an unused path for a kept copy of the table at path.
+func freeCopyPath(path string) string {
+	for number := 1; ; number++ {
+		kept := fmt.Sprintf("%s.kept-%d.csv", strings.TrimSuffix(path, ".csv"), number)
+		if _, err := os.Lstat(kept); err != nil { // renaming reports any other error than a missing file
+			return kept
+		}
+	}
+}
