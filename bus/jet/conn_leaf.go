@@ -60,12 +60,18 @@ func (l *Log) storedInCluster(ctx context.Context) (bool, error) {
 		return InCluster(l.nc), nil
 	}
 	call := "STREAM.LEADER.STEPDOWN.PROBE-" + rand.Text()
+	probe := func(ctx context.Context) error { return l.call(ctx, call, struct{}{}, &struct{}{}) }
 	var code jetstream.ErrorCode
 	err := l.persist(ctx, func(ctx context.Context) error {
-		err := l.call(ctx, call, struct{}{}, &struct{}{})
+		err := probe(ctx)
 		code = apiError(err).ErrorCode
 		if code == codeNoCluster || code == jetstream.JSErrCodeStreamNotFound {
 			return nil
+		}
+		// If the hub denies the subject to the link, the probe finds no responders. So it does while
+		// the link is down, which another request rules out.
+		if noResponders(err) && l.reachesJetStream(ctx) && noResponders(probe(ctx)) {
+			return ErrDenied
 		}
 		return err
 	}, l.api(call))
@@ -73,4 +79,9 @@ func (l *Log) storedInCluster(ctx context.Context) (bool, error) {
 		return InCluster(l.nc), nil
 	}
 	return code == jetstream.JSErrCodeStreamNotFound, err
+}
+
+func (l *Log) reachesJetStream(ctx context.Context) bool {
+	_, err := l.nc.RequestWithContext(ctx, l.api("INFO"), nil)
+	return err == nil
 }

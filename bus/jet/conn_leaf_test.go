@@ -37,6 +37,11 @@ const (
 // newLeafSite starts the servers. account is the body of the leaf's account, and settings are added
 // to the leaf's configuration.
 func newLeafSite(t *testing.T, servers int, account, settings string) *leafSite {
+	return newLeafSiteWith(t, servers, account, settings, "")
+}
+
+// newLeafSiteWith is like newLeafSite, but adds remote to the settings of the leaf's link.
+func newLeafSiteWith(t *testing.T, servers int, account, settings, remote string) *leafSite {
 	s := &leafSite{hosted: hosted{t: t}, link: linktest.New(linktest.Shape{})}
 	t.Cleanup(s.link.Close)
 	port, err := linktest.FreePorts(servers + 1)
@@ -55,7 +60,7 @@ func newLeafSite(t *testing.T, servers int, account, settings string) *leafSite 
 	address, err := s.link.To(fmt.Sprint("127.0.0.1:", port+servers))
 	s.must(err)
 	s.leaf = s.start(fmt.Sprintf("accounts {A {%s}}\nno_auth_user: u\n%s\n"+
-		"leafnodes {remotes: [{url: nats://%s, account: A}]}", account, settings, address))
+		"leafnodes {remotes: [{url: nats://%s, account: A%s}]}", account, settings, address, remote))
 	s.awaitLink()
 	return s
 }
@@ -109,6 +114,17 @@ func TestOperatorBehindALeafReplicatesAsTheHubAllows(t *testing.T) {
 		log := s.open(jet.Config{})
 		s.must(log.Append(t.Context(), leafHead, []byte("x")))
 		s.must(jet.Verify(t.Context(), nc, leafLog, jet.HeadsStream("R", "a")))
+	}
+}
+
+// A link that may not carry the probe for a cluster answers it with "no responders".
+func TestOperatorBehindALinkThatDeniesTheProbe(t *testing.T) {
+	t.Parallel()
+	s := newLeafSiteWith(t, 1, toHub+anybody, "", `, deny_exports: ["$JS.hub.API.STREAM.LEADER.>"]`)
+	s.must(jet.Prepare(t.Context(), s.connect(s.leaf, "operator"), leafLog))
+	states, err := jet.Check(t.Context(), s.connect(s.hub[0], "operator"), leafLog)
+	if err != nil || states[0].Replicas != 1 {
+		t.Errorf("%+v, %v", states, err)
 	}
 }
 
