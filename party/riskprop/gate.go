@@ -47,7 +47,7 @@ func (g *scoreGate) observe(e node.Event) {
 func (g *scoreGate) admit(ctx context.Context, subject string, data []byte, w *sent.Watermark) error {
 	round := g.machine.Number()
 	if g.open || round < g.nextRound || g.isAbort(subject, data) {
-		return w.Advance(g.machine)
+		return w.Advance(ctx, g.machine)
 	}
 	if g.scoreRound > 0 {
 		err := g.admitScores(ctx, w)
@@ -58,7 +58,7 @@ func (g *scoreGate) admit(ctx context.Context, subject string, data []byte, w *s
 		return err
 	}
 	g.nextRound = round + 1
-	return w.Advance(g.machine)
+	return w.Advance(ctx, g.machine)
 }
 
 func (g *scoreGate) isAbort(subject string, data []byte) bool {
@@ -79,7 +79,7 @@ func (g *scoreGate) admitScores(ctx context.Context, w *sent.Watermark) error {
 	// Past scoreRound, the scores have already been signed and sent, perhaps by an older version of
 	// riskprop, so it is too late to refuse the run.
 	if g.machine.Number() > g.scoreRound {
-		if err := w.Advance(g.machine); err != nil {
+		if err := w.Advance(ctx, g.machine); err != nil {
 			return err
 		}
 		return r.recordSigned(g.own)
@@ -95,7 +95,7 @@ func (g *scoreGate) admitScores(ctx context.Context, w *sent.Watermark) error {
 	if err != nil {
 		return err
 	}
-	if err := w.Advance(g.machine); err != nil {
+	if err := w.Advance(ctx, g.machine); err != nil {
 		return err
 	}
 	if err := r.claimRun(g.own, logged); err != nil || resumes || r.beforeScores == nil {

@@ -156,7 +156,7 @@ var ErrBehind = errors.New("another copy of this party has reached a later round
 // Advance returns nil if m may write at its current position, which it first saves to the watermark
 // file if the round needs rollback protection. It returns [ErrBehind] if a twin is ahead, and an
 // error matching [party.ErrSplit] if the log leads to another history than the file.
-func (w *Watermark) Advance(m *party.Machine) error {
+func (w *Watermark) Advance(ctx context.Context, m *party.Machine) error {
 	var now position
 	switch {
 	case m.Session().Proto == schema.Propagate && !schema.VersionFeatures(w.session.Version).OwnKey:
@@ -174,7 +174,7 @@ func (w *Watermark) Advance(m *party.Machine) error {
 		return w.errOtherHistory(m, w.initial, now)
 	}
 
-	unlock, err := w.lock()
+	unlock, err := w.lock(ctx)
 	if err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ const (
 
 // lock keeps twins from reading and changing the file until unlock is called. A party that runs
 // alone needs no lock, so a file system without locks causes only a warning.
-func (w *Watermark) lock() (unlock func(), err error) {
+func (w *Watermark) lock(ctx context.Context) (unlock func(), err error) {
 	for begun := time.Now(); ; time.Sleep(lockPause) {
 		unlock, err := w.file.Lock()
 		switch {
@@ -232,8 +232,11 @@ func (w *Watermark) lock() (unlock func(), err error) {
 			return func() {}, nil
 		case !errors.Is(err, store.ErrLocked):
 			return unlock, err
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
 		case time.Since(begun) > lockTimeout:
-			return nil, fmt.Errorf("%s is %w", w.file.Path, err)
+			return nil, fmt.Errorf("%.0wanother riskprop process of %s has held the lock on %s for a minute: "+
+				"end or resume that process, and run this command again", err, w.member.Config.Name, w.file.Path)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package sent
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -54,7 +55,7 @@ func TestConcurrentTwinsAdmitOneHistory(t *testing.T) {
 		errs := make([]error, twins)
 		var all sync.WaitGroup
 		for i, w := range watermarks {
-			all.Go(func() { errs[i] = w.Advance(machines[i]) })
+			all.Go(func() { errs[i] = w.Advance(t.Context(), machines[i]) })
 		}
 		all.Wait()
 		stored, err := watermarks[0].read()
@@ -66,10 +67,28 @@ func TestConcurrentTwinsAdmitOneHistory(t *testing.T) {
 			if _, transcript := machines[i].Position(); transcript != stored.transcript {
 				want = party.ErrSplit
 			}
-			if again := w.Advance(machines[i]); !errors.Is(errs[i], want) || !errors.Is(again, want) {
+			if again := w.Advance(t.Context(), machines[i]); !errors.Is(errs[i], want) || !errors.Is(again, want) {
 				t.Errorf("twin %d: got %v and then %v, want %v", i, errs[i], again, want)
 			}
 		}
+	}
+}
+
+// A party that waits for a frozen twin's lock can be interrupted, and advances once the lock is free.
+func TestWaitForTheLockEndsWithTheContext(t *testing.T) {
+	w, m := openTwin(t, t.TempDir(), 0)
+	unlock, err := w.file.Lock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := w.Advance(ctx, m); !errors.Is(err, context.Canceled) || store.Exists(w.file.Path) {
+		t.Errorf("got %v, want %v and no watermark", err, context.Canceled)
+	}
+	unlock()
+	if err := w.Advance(t.Context(), m); err != nil {
+		t.Errorf("after the twin has ended: %v", err)
 	}
 }
 
@@ -78,7 +97,7 @@ func TestKilledTwinLeavesNoLock(t *testing.T) {
 	const variable = "RISKPROP_TEST_LOCKED_STATE"
 	if state := os.Getenv(variable); state != "" { // this is the child process
 		w, _ := openTwin(t, state, 0)
-		unlock, err := w.lock()
+		unlock, err := w.lock(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,7 +125,7 @@ func TestKilledTwinLeavesNoLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = child.Wait() // reports the kill
-	if err := w.Advance(m); err != nil {
+	if err := w.Advance(t.Context(), m); err != nil {
 		t.Errorf("after the kill: %v", err)
 	}
 }
