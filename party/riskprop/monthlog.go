@@ -87,7 +87,7 @@ func (w *monthWork) readLog(ctx context.Context) error {
 	view := w.view()
 	for _, attempt := range view.Closed {
 		if attempt.Warning != "" {
-			w.notifier.WarnOnce("%s", alarm.NewKey(attempt.Warning).Message)
+			w.notifier.WarnOnce("%s", alarm.NewKey(attempt.Warning, attempt.Reason).Message)
 		}
 	}
 	w.pacemaker.set(w.call.Pulse(w.reader.Fold, w.Config.Name, view), view.Session)

@@ -8,6 +8,7 @@ package alarm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -43,8 +44,15 @@ func NewFall(from, to int) Alarm {
 const keySubject = "a key was abandoned"
 
 // NewKey returns the alarm about an attempt that has abandoned its key, as described by details.
-func NewKey(details string) Alarm {
-	return Alarm{Kind: Key, Subject: keySubject, Message: keySubject + ": " + details}
+// The reason is that of the abort, and may name the bank that is at fault.
+func NewKey(details, reason string) Alarm {
+	message := fmt.Sprintf("%s: %s. The abort gave the reason %q", keySubject, details, reason)
+	return Alarm{Kind: Key, Subject: keySubject, Message: message}
+}
+
+// HasKey reports whether l contains the [Key] alarm a. Release 0.7.0 stored it without the reason.
+func (l List) HasKey(a Alarm) bool {
+	return slices.ContainsFunc(l.OfKind(Key), func(old Alarm) bool { return strings.HasPrefix(a.Message, old.Message) })
 }
 
 // NewExport builds an alarm from a message sent by the child process that converts exports.

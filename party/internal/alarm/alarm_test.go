@@ -25,3 +25,16 @@ func TestStoredFormIsFrozen(t *testing.T) {
 		t.Errorf("the alarms of the export are %+v", exports)
 	}
 }
+
+// An alarm that a bank has accepted under release 0.7.0 is not raised again with its reason.
+func TestKeyAlarmWithoutAReason(t *testing.T) {
+	const details = "alice ended run in round 7, after its key generation had begun"
+	var stored Alarm
+	if err := stored.UnmarshalText([]byte("a key was abandoned: " + details)); err != nil {
+		t.Fatal(err)
+	}
+	same, other := NewKey(details, "it no longer hears from dave"), NewKey("bob ended run-try2", "")
+	if !(List{stored}).HasKey(same) || !(List{same}).HasKey(same) || (List{stored, same}).HasKey(other) {
+		t.Errorf("%+v is not told from %+v", same, other)
+	}
+}

@@ -83,8 +83,8 @@ func (s Snapshot) agree() Step {
 // follow from the log, so neither a restart nor new data can avoid them.
 func (s Snapshot) newKeyAlarms(view month.View) (alarms alarm.List) {
 	for _, attempt := range view.Closed {
-		a := alarm.NewKey(attempt.Warning)
-		if view.Review && attempt.Warning != "" && !slices.Contains(s.Record.Alarms, a) {
+		a := alarm.NewKey(attempt.Warning, attempt.Reason)
+		if view.Review && attempt.Warning != "" && !s.Record.Alarms.HasKey(a) {
 			alarms = append(alarms, a)
 		}
 	}

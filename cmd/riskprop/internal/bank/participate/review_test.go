@@ -165,6 +165,9 @@ func TestAbandonedKeysNeedReview(t *testing.T) {
 			}
 		}
 		for i, closed := range review(l, name, calls, 3).Closed {
+			if !strings.Contains(calls[1].stderr, closed.Warning+`. The abort gave the reason "my export has changed"`) {
+				t.Errorf("the alarm omits the reason: %s", calls[1].stderr)
+			}
 			if closed.EndedBy != "charlie" || closed.Code != "" || closed.KeyRound != rounds[i] {
 				t.Errorf("%+v, want round %d", closed, rounds[i])
 			}
