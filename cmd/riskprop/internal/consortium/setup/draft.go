@@ -40,6 +40,14 @@ func (c *IdentityOptions) Validate() error {
 //go:embed config.yaml.tmpl
 var configTemplate string
 
+// configText returns the configuration that "riskprop init" writes with the options c.
+func (c IdentityOptions) configText() []byte {
+	var text bytes.Buffer
+	// The error is ignored because the template is fixed and writes to a bytes.Buffer cannot fail.
+	_ = template.Must(template.New("").Parse(configTemplate)).Execute(&text, c)
+	return text.Bytes()
+}
+
 // configFiles returns a new party's configuration file and, with --ca, a copy of the CA
 // certificates. It returns no files if the party keeps its existing configuration.
 func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) {
@@ -63,13 +71,10 @@ func (c IdentityOptions) configFiles(dir string) (files []disk.File, err error) 
 	if schema.ValidateSession(c.Log) != nil || (jet.LogConfig{Name: c.Log}).Validate() != nil {
 		return nil, fmt.Errorf("invalid --log %.40q: use a name such as PILOT", c.Log)
 	}
-	var text bytes.Buffer
-	if err := template.Must(template.New("").Parse(configTemplate)).Execute(&text, c); err != nil {
+	text := c.configText()
+	if _, err := config.ParseParty("the new configuration", text); err != nil {
 		return nil, err
 	}
-	if _, err := config.ParseParty("the new configuration", text.Bytes()); err != nil {
-		return nil, err
-	}
-	files = append(files, disk.File{Path: configFile, Data: text.Bytes(), Mode: disk.Public})
+	files = append(files, disk.File{Path: configFile, Data: text, Mode: disk.Public})
 	return files, checkAbsent(dir, configFile)
 }

@@ -84,15 +84,15 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if partiesChanged || o.Accounts != "" || o.Repeat != "" {
 		warnOfLeavers(u, v)
 	}
+	var accounts string
+	if o.Accounts != "" {
+		if accounts, err = renderAccounts(u, p.Invitation, v, o.Accounts); err != nil {
+			return err
+		}
+	}
 	if o.DryRun {
 		u.Say("This was a dry run: nothing was written.")
 		return u.Report(j.report)
-	}
-	var accounts string
-	if o.Accounts != "" {
-		if accounts, err = renderAccounts(u, v, o.Accounts); err != nil {
-			return err
-		}
 	}
 	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
 	if err := replaceFile(j.report.Invitation, v.Marshal()); err != nil {

@@ -20,6 +20,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/export"
@@ -118,7 +119,9 @@ func (j *joiner) review(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	id, err := j.Hooks(zerolog.Nop()).ReadIdentity(ctx, j.party)
+	// Omit the warnings about the NATS environment: no connection follows, and the invitation may
+	// change which settings apply.
+	id, err := client.Hooks{Passphrase: j.Hooks(zerolog.Nop()).Passphrase}.ReadIdentity(ctx, j.party)
 	if err != nil {
 		return err
 	}
@@ -175,13 +178,11 @@ func (j *joiner) accept() error {
 		return err
 	}
 	text, removed := j.rewriteConfig(disk.DecodeUTF16(old))
-	_, statErr := os.Stat(j.party.Consortium)
 	if j.party, err = config.ParseParty(j.file, text); err != nil {
 		return fmt.Errorf("cannot update the configuration: put each key on its own line (%w)", err)
 	}
-	// An existing consortium file indicates a manual setup, so show which settings are removed.
-	if statErr == nil {
-		j.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
+	if removed != nil {
+		j.Warn("the invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
 	}
 	return replaceFile(j.file, text)
 }
@@ -197,14 +198,17 @@ var supersededEntries = regexp.MustCompile(
 		`.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*|^#.* marked EDIT\b.*\n`)
 
 // rewriteConfig updates the text of a configuration file to use the invitation. It returns the new
-// text and the removed lines.
+// text, and the removed lines that differ from the defaults of "riskprop init".
 func (j *joiner) rewriteConfig(old []byte) (text, removed []byte) {
+	defaults := IdentityOptions{Name: config.Name(j.party.Name), Role: string(j.role)}.configText()
 	keepsData := strings.Contains(j.party.Data, "MONTH")
 	text = supersededEntries.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
 		if keepsData && bytes.HasPrefix(entry, []byte("data")) {
 			return entry
 		}
-		removed = append(removed, entry...)
+		if !bytes.Contains(defaults, append([]byte{'\n'}, entry...)) {
+			removed = append(removed, entry...)
+		}
 		return nil
 	})
 	added := bytes.NewBuffer(text)

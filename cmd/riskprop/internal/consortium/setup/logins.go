@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -49,8 +50,9 @@ func userOf(p config.Public) serverconf.User {
 }
 
 // renderAccounts returns the new contents of the accountsFile in dir. A departing bank that is
-// missing from the existing file is not added back, since it may have been expelled.
-func renderAccounts(u *ui.UI, v *config.Invitation, dir string) (string, error) {
+// missing from the existing file is not added back, since it may have been expelled. The previous
+// invitation may be nil.
+func renderAccounts(u *ui.UI, previous, v *config.Invitation, dir string) (string, error) {
 	consortium := v.Consortium()
 	consortium.Invitation = v
 	users, err := usersOf(consortium, dir)
@@ -70,5 +72,33 @@ func renderAccounts(u *ui.UI, v *config.Invitation, dir string) (string, error) 
 		u.Warn("%s is not in %s, and was not added: to admit it, "+
 			"run riskprop server-config --accounts conf --consortium INVITATION", leaver.Name, accountsFile)
 	}
+	if previous != nil && present != nil {
+		warnOfRestored(u, previous.Consortium(), consortium, present)
+	}
 	return users.RenderAccounts()
+}
+
+// warnOfRestored warns of each party that is in both consortia, but has no login in accounts, the
+// text of the accountsFile. The operator may have removed it on purpose.
+func warnOfRestored(u *ui.UI, previous, next *config.Consortium, accounts []byte) {
+	accounts = commentLines.ReplaceAll(accounts, nil)
+	for _, user := range partiesOf(next) {
+		if slices.Contains(partiesOf(previous), user) && !bytes.Contains(accounts, []byte(user.NKey)) {
+			u.Warn("%s has no login in %s, and --accounts restores it: if it must stay out, "+
+				"remove it again before you reload the servers", user.Name, accountsFile)
+		}
+	}
+}
+
+var commentLines = regexp.MustCompile(`(?m)^\s*(#|//).*`)
+
+// partiesOf returns the NATS users of the members and the auditor.
+func partiesOf(c *config.Consortium) (users []serverconf.User) {
+	for _, member := range c.Members {
+		users = append(users, userOf(member))
+	}
+	if c.Auditor != nil {
+		users = append(users, userOf(*c.Auditor))
+	}
+	return users
 }
