@@ -39,7 +39,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26" # allows later patch releases; go.mod would pin 1.26.0
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         if: matrix.stage == 'release' || matrix.stage == 'test' || matrix.stage == 'configs'
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -14,7 +14,9 @@
 # given the month and the code that you have read. Its retries then accept no other alarms:
 #
 #     kubectl create job riskprop-accept --from=cronjob/riskprop-monthly --dry-run=client -o json |
-#       sed 's/"--json-logs"/"--month=MONTH", "--accept", "CODE"/' | kubectl create -f -
+#       sed 's/"--json-logs"/&, "--month=MONTH", "--accept", "CODE"/' | kubectl create -f -
+#
+# The log names no accounts. To see details, or to run doctor or forget, use shell.patch.
 #
 # There is no metrics_folder here, so the alerts use kube-state-metrics, and none tells of a missing
 # export. party.yaml says how to choose the sizes; this volume also holds the exports.

@@ -5,6 +5,13 @@
 #
 # party.yaml is that of the folder systemd, without metrics_folder: the alert on a killed party uses kube-state-metrics.
 #
+# While the month's data are missing, the Job's pods fail and are retried, for about a week. If the
+# data arrive later than that, start another Job before the deadline:
+#
+#     kubectl create job riskprop-party-late --from=cronjob/riskprop-party
+#
+# To run a command such as doctor on the volume, use shell.patch.
+#
 # The sizes suit a bank with 100,000 accounts. For a larger one, take the processors and the memory from riskprop bench
 # --estimate, and with a memory limit set GOMEMLIMIT to nine tenths of it. The volume holds the data and the results of
 # every month that is kept: 180 million rows, a fifth of a large country, are about 9 GB.

@@ -62,6 +62,19 @@ groups:
         annotations:
           summary: 'a pod of {{ $labels.job_name }} failed or was killed'
           action: Check its log and its memory. The alert clears when the Job succeeds or is deleted.
+      - alert: RiskpropPodStuck
+        # A pod that never starts or never ends keeps its Job active, and the CronJob skips all later ones.
+        expr: |
+          max by (namespace, pod) (
+            kube_pod_status_phase{pod=~"riskprop-.+", phase=~"Pending|Unknown"} == 1
+            or kube_pod_deletion_timestamp{pod=~"riskprop-.+"}
+          )
+        for: 1h
+        annotations:
+          summary: '{{ $labels.pod }} has been pending or terminating for an hour'
+          action: >-
+            kubectl describe pod says why: check the image's name, and that the node with the volume has room.
+            If that node is lost, shut it down, and delete the pod with --force.
   - name: riskprop-monthly
     rules:
       - alert: RiskpropMonthlyAlarm
@@ -124,17 +137,19 @@ groups:
             and the deadline is in {{ $value | humanizeDuration }}
           action: riskprop status names the banks that are not ready. Call them.
       - alert: RiskpropMonthlyNotCalled
-        # A call that waits for days has a heartbeat, or an active Job.
+        # A call that waits for days has a heartbeat, or a ready pod. An active Job proves nothing,
+        # since its pod may be stuck.
         expr: |
           (
             time() - max by (party) (riskprop_monthly_state_timestamp_seconds) > 2 * 86400
             unless on (party) time() - riskprop_heartbeat_timestamp_seconds < 5 * 60
           ) or (
             time() - kube_cronjob_status_last_schedule_time{cronjob="riskprop-monthly"} > 2 * 86400
-            unless on (namespace, cronjob) kube_cronjob_status_active > 0
+            unless on (namespace)
+              max_over_time(kube_pod_status_ready{pod=~"riskprop-monthly-.+", condition="true"}[15m]) == 1
           )
         annotations:
           summary: >-
             {{ or $labels.party $labels.namespace }} has not run monthly
             for {{ $value | humanizeDuration }}
-          action: See whether the timer or the CronJob runs, and whether config.yaml can be read.
+          action: See whether the timer or the CronJob's pod runs, and whether config.yaml can be read.

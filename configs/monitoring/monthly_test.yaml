@@ -68,11 +68,9 @@ tests:
         values: 0x49
       - series: 'kube_cronjob_status_last_schedule_time{namespace="suspended", cronjob="riskprop-monthly"}'
         values: 0x49
-      - series: 'kube_cronjob_status_active{namespace="suspended", cronjob="riskprop-monthly"}'
-        values: 0x49
       - series: 'kube_cronjob_status_last_schedule_time{namespace="waits", cronjob="riskprop-monthly"}'
         values: 0x49
-      - series: 'kube_cronjob_status_active{namespace="waits", cronjob="riskprop-monthly"}'
+      - series: 'kube_pod_status_ready{namespace="waits", pod="riskprop-monthly-1-a", condition="true"}'
         values: 1x49
     promql_expr_test:
       - expr: count by (alertname, party) (ALERTS{alertstate="firing", party!=""})
@@ -87,6 +85,32 @@ tests:
         eval_time: 2d1h
         exp_samples:
           - {labels: '{alertname="RiskpropMonthlyNotCalled", namespace="suspended"}', value: 1}
+  - name: pods are stuck, so their Jobs stay active
+    interval: 1h
+    input_series:
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="pending", cronjob="riskprop-monthly"}'
+        values: 0x49
+      - series: 'kube_cronjob_status_active{namespace="pending", cronjob="riskprop-monthly"}'
+        values: 1x49
+      - series: 'kube_pod_status_phase{namespace="pending", pod="riskprop-monthly-1-a", phase="Pending"}'
+        values: 1x49
+      - series: 'kube_pod_status_ready{namespace="pending", pod="riskprop-monthly-1-a", condition="true"}'
+        values: 0x49
+      - series: 'kube_pod_status_ready{namespace="pending", pod="riskprop-investigators-0", condition="true"}'
+        values: 1x49
+      - series: 'kube_pod_deletion_timestamp{namespace="lost-node", pod="riskprop-party-1-a"}'
+        values: 30x49
+      - series: 'kube_pod_status_phase{namespace="starts", pod="riskprop-monthly-1-a", phase="Pending"}'
+        values: 1 0x48
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing", namespace!=""})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="RiskpropPodStuck", namespace="pending"}', value: 1}
+          - {labels: '{alertname="RiskpropPodStuck", namespace="lost-node"}', value: 1}
+      - expr: count by (namespace) (ALERTS{alertstate="firing", alertname="RiskpropMonthlyNotCalled"})
+        eval_time: 2d1h
+        exp_samples: [{labels: '{namespace="pending"}', value: 1}]
   - name: one month ended 48 days ago, and the next has its deadline on day 2
     interval: 1d
     input_series:
