@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime/debug"
 	"strings"
 	"time"
@@ -49,18 +50,18 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	}
 	j.Layout = ledger.JournalLayout{Export: true} // the detected layout describes the child's CSV output
 	j.Warnings = append(j.Warnings, reply.Warnings...)
-	// The child's messages may quote cell values, which must not be logged. Split each message into
-	// location and cause, so that the location can be logged alone.
+	// The child's messages may quote cell values and sheet names, which must not be logged. Split
+	// each message into location and cause, so that the location can be logged alone.
 	for _, problem := range reply.Problems {
-		line, cause, _ := strings.Cut(strings.TrimPrefix(problem, path), ": ")
-		if line == "" { // no line number: the problem concerns the whole file
-			j.BadLines.Add(errors.New(problem))
-		} else {
-			j.BadLines.Add(&ledger.ValueError{Where: path + line, Err: errors.New(cause)})
-		}
+		parts := childProblem.FindStringSubmatch(strings.TrimPrefix(problem, path))
+		j.BadLines.Add(&ledger.ValueError{Where: path + parts[1], Err: errors.New(parts[2])})
 	}
 	return j, nil
 }
+
+// childProblem matches any text that follows the path in a message of the child. It captures the
+// line number with its colon, if there is one, and the cause.
+var childProblem = regexp.MustCompile(`(?s)^(:\d+)?(?:: )?(.*)`)
 
 func (s LabelSource) program() string {
 	var self string

@@ -34,7 +34,7 @@ import (
 // their result, so --quiet does not suppress it.
 type commandLine struct {
 	Quiet   bool             `short:"q" help:"Print only results, warnings and errors."`
-	Verbose bool             `short:"v" help:"Print details, and log JSON lines to standard error. Secrets, account ids and scores are never logged."`
+	Verbose bool             `short:"v" help:"Print details, and log JSON lines to standard error. The JSON lines contain no secrets, account ids or scores, but other output may."`
 	Version kong.VersionFlag `help:"Print the version."`
 
 	Demo     demo.DemoOptions    `cmd:"" group:"try" main:"" help:"Run all banks in one process, or set up a trial on a NATS server."`

@@ -171,7 +171,10 @@ func (r *Reader) notifyChange(o *Snapshot) {
 	r.notifier.WarnRedacted(o.Journal.Name, o.warnings)
 	notices := o.notices
 	if !r.notifier.Detailed && o.State.Unreadable > 0 {
-		notices = slices.Concat(notices[:1], o.State.Problems)
+		notices = []string{notices[0] + "; " + notify.SeeDetails}
+		for _, place := range o.State.Problems {
+			notices = append(notices, "cannot read "+place)
+		}
 		if o.Fall != nil {
 			notices = append(notices, o.Fall.Message)
 		}

@@ -122,7 +122,7 @@ func (c *monthlyInvocation) run(ctx context.Context, name string, prepared func(
 	m.DryRun = c.DryRun
 	m.Accept = c.Accept
 	m.AlarmCode = c.Code
-	m.Detailed = !c.JSONLogs
+	m.Detailed = !c.JSONLogs && (c.DryRun || c.ui.Attended())
 	m.Watch = c.board.setView
 	m.WatchLabels = c.board.setLabels
 	s := newSupervisor(&m.Party, c.ui, c.logger, "")

@@ -21,7 +21,7 @@ func NewLogger(w io.Writer, verbose bool) zerolog.Logger {
 
 // LogOptions holds the logging flags of commands that can run as a service.
 type LogOptions struct {
-	JSONLogs bool `name:"json-logs" help:"Write all messages to standard error as JSON lines, for running as a service."`
+	JSONLogs bool `name:"json-logs" help:"Write all messages to standard error as JSON lines without customer data, for running as a service."`
 }
 
 // LogWith routes subsequent messages through logger if o.JSONLogs is set, and returns logger with

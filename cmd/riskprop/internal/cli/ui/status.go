@@ -17,6 +17,15 @@ func columns(w io.Writer) int {
 	return 0
 }
 
+// Attended reports whether standard output and standard error are both terminals, so that a person
+// reads them and no log records them.
+func (u *UI) Attended() bool { return isTerminal(u.stdout) && isTerminal(u.stderr) }
+
+func isTerminal(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
+}
+
 // elide shortens line to fit the given number of columns by replacing its middle with an ellipsis.
 // A progress line must not wrap, because [UI.clear] erases only one terminal row.
 func elide(line string, columns int) string {

@@ -102,7 +102,8 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 	case len(fitting) == 1, len(filled) == 1:
 		return nil
 	case len(filled) > 1:
-		return fmt.Errorf("%s: the sheets %.31q have data, but only one can be read: set sheet in the mapping or, %s",
+		return fmt.Errorf("%s: the sheets %.31q have data, but only one can be read: "+
+			"remove the others, set sheet in an export's mapping or, %s",
 			name, filled[:min(20, len(filled))], sheetsRemedy)
 	case o.Sheet != "":
 		return fmt.Errorf("%s: no sheet %.31q with data: choose one of %.31q", name, o.Sheet, all[:min(20, len(all))])
