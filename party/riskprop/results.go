@@ -90,7 +90,8 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, nil
 	}
 	labels, err := analysis.ReadLabels(string(dir), l)
-	name := filepath.Base(config.LabelsOf(string(dir)).Path)
+	path := config.LabelsOf(string(dir)).Path
+	name := filepath.Base(path)
 	switch {
 	case err != nil:
 		return ledger.Labels{}, fmt.Errorf("cannot read %s in %s (run riskprop check for details). "+
@@ -100,7 +101,7 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	case labels.ByID != nil:
 		// labels.Summary quotes the labels, which may be notes such as "cleared after a call with X".
 		r.Notify(Remark, "%s has outcomes for %s: run riskprop check to see how its labels are read",
-			name, human.Count(len(labels.Outcomes), "account"))
+			path, human.Count(len(labels.Outcomes), "account"))
 	}
 	return labels, nil
 }
