@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"riskprop/party/cases"
+	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
@@ -116,13 +117,18 @@ func (r *Result) Summary() string {
 	return text
 }
 
-// Warnings describes problems in the input files that leave the cases incomplete.
+// Warnings describes problems in the input files that leave the cases incomplete or wrong.
 func (r *Result) Warnings() []string {
 	r.factCache.prepareFacts()
+	warnings := slices.Clip(r.ledger.Payments.Warnings)
 	if _, err := r.factCache.causes(); err != nil {
-		return append(slices.Clip(r.ledger.Payments.Warnings), err.Error())
+		warnings = append(warnings, err.Error())
 	}
-	return r.ledger.Payments.Warnings
+	if r.reranked {
+		warnings = append(warnings, r.Run.FileName(config.ScoresFile)+" has rounded or changed scores that no longer "+
+			"give its ranks, so the alerts may be wrong: rename the file, and run the month or session again")
+	}
+	return warnings
 }
 
 // casework holds the alerts and cases shown in the report and exports.

@@ -184,10 +184,10 @@ func (r *Result) readAlerts(path string, scores []ledger.Score) map[int]bool {
 		return alerts
 	}
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // the cause may quote an id or a note
-		err = fmt.Errorf("%s: invalid role or account", value.Where)
+		err = fmt.Errorf("%s: the role is invalid, or the account is not in that run's scores", value.Where)
 	}
 	if !errors.Is(err, fs.ErrNotExist) && r.Warn != nil {
-		r.Warn("%v; until the file is corrected or rebuilt with riskprop report, "+
+		r.Warn("%v; until this is corrected, "+
 			"that run's alerts are estimated from its scores", err)
 	}
 	return nil

@@ -248,6 +248,7 @@ type Result struct {
 	own       storedRun                     // this run's alerts, as recorded by Freeze
 	history   []storedRun                   // the bank's earlier runs, loaded by ReadHistory
 
+	reranked      bool  // whether the top ranks differ from the rank column of the scores.csv that was read
 	withheldRanks []int // sorted RankAlone values of the accounts with withheld scores
 
 	// book returns the payment index, and work returns the alerts and cases. Both compute their

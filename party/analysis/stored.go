@@ -140,14 +140,20 @@ func (a *Account) checks() [len(checkedColumns)]columnCheck {
 func (c columnCheck) fails(x float64) bool { return math.Abs(x-c.want) > max(c.tolerance, 1e-5*x) }
 
 // checkColumns compares the checkedColumns of the scores.csv at path with the recomputed values,
-// and returns an error for the first mismatch.
+// and returns an error for the first mismatch. It also sets r.reranked.
 func (r *Result) checkColumns(path string) error {
-	return eachRow(path, append([]string{"id"}, checkedColumns[:]...), 1, func(cells []string) error {
+	columns := slices.Concat([]string{"id"}, checkedColumns[:], []string{"rank"})
+	top := topCount(len(r.Accounts))
+	return eachRow(path, columns, 1, func(cells []string) error {
 		at, found := r.ledger.Index(cells[0])
 		if !found { // skip a totals row
 			return nil
 		}
-		for i, c := range r.book().accounts[at].checks() {
+		account := r.book().accounts[at]
+		if rank, err := strconv.Atoi(cells[len(cells)-1]); err == nil && min(rank, account.Rank) <= top {
+			r.reranked = r.reranked || rank != account.Rank
+		}
+		for i, c := range account.checks() {
 			if n, err := tabular.ParseNumber(cells[1+i], 0); err == nil { // skip ambiguous or invalid numbers
 				if x, _ := strconv.ParseFloat(n.String(), 64); c.fails(x) {
 					return fmt.Errorf("%s of account %s is %s, but %s and %s give %s: use files from the same run",

@@ -44,6 +44,19 @@ func CheckData(dir string, names ...string) error {
 	return fmt.Errorf("%s has missing or truncated files (%s)", dir, strings.Join(damaged, ", "))
 }
 
+// GrownData returns the paths of the files in the data folder dir that are longer than "riskprop
+// monthly" wrote them, and so were edited.
+func GrownData(dir string) (paths []string) {
+	record, _ := ReadRecord(dir) // "riskprop monthly" reports a corrupt record
+	for _, name := range DataFiles {
+		path := filepath.Join(dir, name)
+		if written, known := record.Written[name]; known && !isShorter(path, written.Size+1) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
 // isShorter reports whether the file at path has fewer than size bytes. A missing file has none.
 func isShorter(path string, size int64) bool {
 	info, err := os.Stat(path)

@@ -39,8 +39,8 @@ func isAsOldAsItsRun(path string) bool {
 	const tolerance = 2 * time.Second // for coarse timestamps, and for folders that were copied
 	dir, name := filepath.Split(path)
 	companions := []string{"cases.graphml", "local-cases.graphml"}
-	if !strings.HasSuffix(name, casesFile) { // the cases are also rewritten without run.json
-		companions = append(companions, runFile)
+	if !strings.HasSuffix(name, casesFile) { // a rebuilt report has new cases, but leaves these files
+		companions = append(companions, runFile, "alerts.json", "local-alerts.json")
 	}
 	table, err := os.Stat(path)
 	var delays []time.Duration

@@ -127,6 +127,20 @@ func TestTablesOfEarlierReleases(t *testing.T) {
 	}
 }
 
+// Rebuilding a report and rewriting run.json must not hide an earlier edit of the scores.
+func TestEditBeforeARebuildByAnEarlierRelease(t *testing.T) {
+	const edited = "id,initial_score,list\nA1,0.5,called\n"
+	for _, prefix := range []string{"", "local-"} {
+		newBank(t, map[string]string{runDir + prefix + "alerts.json": "{}", runDir + prefix + scoresFile: edited})
+		written := time.Now().Add(-time.Hour)
+		must(t, os.Chtimes(runDir+prefix+"alerts.json", written, written))
+		must(t, Write(runDir+prefix+"cases.graphml", nil))
+		must(t, Write(runDir+runFile, nil))
+		must(t, Tables{}.Keep(runDir+prefix+scoresFile))
+		wantCopies(t, edited)
+	}
+}
+
 func TestSettleKeepsEditedData(t *testing.T) {
 	const dir = "data/2026-10/a/"
 	b := newBank(t, map[string]string{dir + "accounts.csv": "written", dir + "transactions.csv": "written"})

@@ -133,6 +133,7 @@ func (w *Writer) refresh(month store.Month) error {
 		return err
 	}
 	result.ReadHistory(run.Dir)
+	w.Notifier.WarnRedacted(run.Dir, result.Warnings())
 	result.SetLabels(func(l *ledger.Ledger) ledger.Labels {
 		labels := outcomes.Labels(l, result.Concerns())
 		doubts, _ := outcomes.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))

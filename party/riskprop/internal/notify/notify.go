@@ -29,7 +29,7 @@ func (n *Notifier) Redact(err error, text string) error {
 }
 
 // SeeDetails tells the user how to view details omitted when [Notifier.Detailed] is false.
-const SeeDetails = "details omitted because they name accounts: run riskprop monthly --dry-run " +
+const SeeDetails = "details omitted because they may name accounts: run riskprop monthly --dry-run " +
 	"without --json-logs, or riskprop report for a finished month"
 
 // WarnRedacted emits warnings in full if n.Detailed is set, and otherwise only their count.

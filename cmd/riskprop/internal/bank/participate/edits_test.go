@@ -160,6 +160,12 @@ func TestEditedTablesSurvive(t *testing.T) {
 		}
 	})
 
+	l.step("a note in last month's data is named", func(t *testing.T, l *league) {
+		const accounts = "alice/data/2025-02/alice/accounts.csv"
+		l.write(accounts, l.read(accounts)+"NOTE,\n")
+		l.start("alice", "2025-03").says(filepath.FromSlash("2025-02/alice/accounts.csv")).ends(cli.StatusOK, "done")
+	})
+
 	l.step("forget", func(t *testing.T, l *league) {
 		copies := l.keptCopies()
 		var named []string
