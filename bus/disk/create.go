@@ -19,8 +19,8 @@ type File struct {
 
 	Text func(io.Writer) error // optional function that streams the content; Output uses it instead of Data
 
-	// BeforeRename, if set, is called by Output with the temporary and the final path, once all files
-	// are complete and before any is renamed. An error cancels the write.
+	// BeforeRename, if set, is called by Output with the temporary and the final path, once all
+	// files are complete and before any is renamed. An error cancels the write.
 	BeforeRename func(temporary, path string) error
 }
 

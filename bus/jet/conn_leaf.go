@@ -68,8 +68,8 @@ func (l *Log) storedInCluster(ctx context.Context) (bool, error) {
 		if code == codeNoCluster || code == jetstream.JSErrCodeStreamNotFound {
 			return nil
 		}
-		// If the hub denies the subject to the link, the probe finds no responders. So it does while
-		// the link is down, which another request rules out.
+		// The probe finds no responders if the hub denies its subject to the link, but also while
+		// the link is down. An answer to another request rules out the latter.
 		if noResponders(err) && l.reachesJetStream(ctx) && noResponders(probe(ctx)) {
 			return ErrDenied
 		}

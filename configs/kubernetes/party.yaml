@@ -10,7 +10,8 @@
 #
 #     kubectl create job riskprop-party-late --from=cronjob/riskprop-party
 #
-# To run a command such as doctor on the volume, use shell.patch.
+# To run a command such as doctor on the volume, use shell.patch with --from=cronjob/riskprop-party,
+# and give the command --config /etc/riskprop/party.yaml.
 #
 # The sizes suit a bank with 100,000 accounts. For a larger one, take the processors and the memory from riskprop bench
 # --estimate, and with a memory limit set GOMEMLIMIT to nine tenths of it. The volume holds the data and the results of

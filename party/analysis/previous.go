@@ -187,8 +187,7 @@ func (r *Result) readAlerts(path string, scores []ledger.Score) map[int]bool {
 		err = fmt.Errorf("%s: the role is invalid, or the account is not in that run's scores", value.Where)
 	}
 	if !errors.Is(err, fs.ErrNotExist) && r.Warn != nil {
-		r.Warn("%v; until this is corrected, "+
-			"that run's alerts are estimated from its scores", err)
+		r.Warn("%v; until this is corrected, that run's alerts are estimated from its scores", err)
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s has unknown labels or questionable lines: run riskprop check to list them", name)
 	case labels.ByID != nil:
-		// labels.Summary quotes the labels, which may be notes such as "cleared after a call with X".
+		// labels.Summary quotes the labels, which may be notes such as "cleared after a call".
 		r.Notify(Remark, "%s has outcomes for %s: run riskprop check to see how its labels are read",
 			path, human.Count(len(labels.Outcomes), "account"))
 	}

@@ -50,8 +50,8 @@ type Record struct {
 	TrainOn    []string `json:"train_on,omitempty"`    // additional labels that mean "reported"
 	Alerts     int      `json:"alerts,omitempty"`      // configured number of alerts; used by analysis.Read
 
-	// Results holds the sizes with which release 0.7.0 wrote the session's result files, by name. No
-	// other release sets it.
+	// Results holds the sizes with which release 0.7.0 wrote the session's result files, by name.
+	// No other release sets it.
 	Results map[string]int64 `json:"results,omitempty"`
 
 	Failed string `json:"failed,omitempty"` // last session that failed with these data

@@ -44,13 +44,20 @@ func CheckData(dir string, names ...string) error {
 	return fmt.Errorf("%s has missing or truncated files (%s)", dir, strings.Join(damaged, ", "))
 }
 
-// GrownData returns the paths of the files in the data folder dir that are longer than "riskprop
-// monthly" wrote them, and so were edited.
-func GrownData(dir string) (paths []string) {
+// EditedData returns the paths of the files in the data folder dir that were edited without being
+// shortened. To stay fast, it goes by size, and reads only an accounts file that is newer than the
+// record.
+func EditedData(dir string) (paths []string) {
 	record, _ := ReadRecord(dir) // "riskprop monthly" reports a corrupt record
+	recorded, _ := os.Stat(RecordFile(dir))
 	for _, name := range DataFiles {
-		path := filepath.Join(dir, name)
-		if written, known := record.Written[name]; known && !isShorter(path, written.Size+1) {
+		path, written := filepath.Join(dir, name), record.Written[name]
+		info, err := os.Stat(path)
+		if err != nil || recorded == nil || written.Hash == "" || info.Size() < written.Size {
+			continue
+		}
+		suspect := name == "accounts.csv" && info.ModTime().After(recorded.ModTime())
+		if info.Size() > written.Size || (suspect && HashFile(path) != written.Hash) {
 			paths = append(paths, path)
 		}
 	}

@@ -174,7 +174,8 @@ func TestEraseListsAndDeletesCopies(t *testing.T) {
 	items, err := b.Erase(func(m Month) bool { return m == month })
 	must(t, err)
 	for _, path := range copies {
-		if !slices.ContainsFunc(items, func(i Item) bool { return filepath.ToSlash(i.Path) == path && !i.isForeign() }) {
+		isDeleted := func(i Item) bool { return filepath.ToSlash(i.Path) == path && !i.isForeign() }
+		if !slices.ContainsFunc(items, isDeleted) {
 			t.Errorf("%s is not listed in %+v", path, items)
 		}
 	}

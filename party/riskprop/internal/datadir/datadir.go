@@ -155,9 +155,10 @@ func (f *Folders) Sweep(current store.Month) error {
 // used as they are, so they may be the cause of a later error or alarm that cannot name them.
 func (f *Folders) WarnOfEdits(current store.Month) {
 	for _, month := range append(current.History(), current) {
-		for _, path := range store.GrownData(f.Config.Store().DataDir(month)) {
-			f.Hooks.Notify(client.Warning, "%s was changed after riskprop wrote it, which can cause errors and alarms: "+
-				"undo the change, or move the file away and run riskprop monthly --month %s to rebuild it", path, month)
+		for _, path := range store.EditedData(f.Config.Store().DataDir(month)) {
+			f.Hooks.Notify(client.Warning, "%s was changed after riskprop wrote it, which can cause errors and "+
+				"alarms: undo the change, or move the file away and run riskprop monthly --month %s to rebuild it",
+				path, month)
 		}
 	}
 }

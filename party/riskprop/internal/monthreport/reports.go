@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"riskprop/bus/disk"
@@ -133,7 +134,11 @@ func (w *Writer) refresh(month store.Month) error {
 		return err
 	}
 	result.ReadHistory(run.Dir)
-	w.Notifier.WarnRedacted(run.Dir, result.Warnings())
+	for _, warning := range result.Warnings() {
+		if strings.HasPrefix(warning, config.ScoresFile) { // the others may name accounts, and are in the report
+			w.Notifier.Notify(client.Warning, "%s: %s", run.Dir, warning)
+		}
+	}
 	result.SetLabels(func(l *ledger.Ledger) ledger.Labels {
 		labels := outcomes.Labels(l, result.Concerns())
 		doubts, _ := outcomes.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))

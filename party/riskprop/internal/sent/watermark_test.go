@@ -74,7 +74,7 @@ func TestConcurrentTwinsAdmitOneHistory(t *testing.T) {
 	}
 }
 
-// A party that waits for a frozen twin's lock can be interrupted, and advances once the lock is free.
+// A party that waits for a frozen twin's lock can be interrupted, and advances once it is free.
 func TestWaitForTheLockEndsWithTheContext(t *testing.T) {
 	w, m := openTwin(t, t.TempDir(), 0)
 	unlock, err := w.file.Lock()

@@ -1,13 +1,16 @@
 package participate_test
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 )
@@ -25,6 +28,13 @@ func (l *league) annotate(name, note string) string {
 	}
 	l.write(name, text)
 	return text
+}
+
+// saveLater writes a file with a time that even a coarse clock puts after riskprop's last write.
+func (l *league) saveLater(name, text string) {
+	l.t.Helper()
+	l.write(name, text)
+	clitest.Check(l.t, os.Chtimes(l.path(name), time.Time{}, time.Now().Add(time.Minute)))
 }
 
 // keptCopies returns the base names of alice's kept copies.
@@ -125,7 +135,7 @@ func TestEditedTablesSurvive(t *testing.T) {
 			scores[:len(scores)-2], scores[:len(scores)/2], strings.TrimSuffix(scores, lastRow), scores + lastRow,
 			strings.ReplaceAll(scores, accountMark, ""), strings.Replace(scores, accountMark, "NOTE-", 1),
 		} {
-			l.write(january+"scores.csv", unusable)
+			l.saveLater(january+"scores.csv", unusable)
 			l.runKeeping("2025-01", "scores.kept-2.csv")
 			l.wantFile(january+"scores.csv", scores)
 			l.wantFile(january+"scores.kept-2.csv", unusable)
@@ -162,8 +172,18 @@ func TestEditedTablesSurvive(t *testing.T) {
 
 	l.step("a note in last month's data is named", func(t *testing.T, l *league) {
 		const accounts = "alice/data/2025-02/alice/accounts.csv"
-		l.write(accounts, l.read(accounts)+"NOTE,\n")
-		l.start("alice", "2025-03").says(filepath.FromSlash("2025-02/alice/accounts.csv")).ends(cli.StatusOK, "done")
+		written := l.read(accounts)
+		for _, text := range []string{written + "NOTE,\n", strings.Replace(written, accountMark, "NOTE-", 1)} {
+			l.saveLater(accounts, text)
+			l.start("alice", "2025-03").says("2025-02/alice/accounts.csv").ends(cli.StatusOK, "done")
+		}
+	})
+
+	l.step("scores that no longer give their ranks", func(t *testing.T, l *league) {
+		const march = "alice/scores/run-2025-03/"
+		l.edit(march+"scores.csv", ",1,1,", ",7,1,")
+		l.remove(march + "report.html")
+		l.start("alice", "2025-03").says("no longer give its ranks").ends(cli.StatusOK, "done")
 	})
 
 	l.step("forget", func(t *testing.T, l *league) {

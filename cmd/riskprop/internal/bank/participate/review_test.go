@@ -165,7 +165,8 @@ func TestAbandonedKeysNeedReview(t *testing.T) {
 			}
 		}
 		for i, closed := range review(l, name, calls, 3).Closed {
-			if !strings.Contains(calls[1].stderr, closed.Warning+`. The abort gave the reason "my export has changed"`) {
+			alarm := closed.Warning + `. The abort gave the reason "my export has changed"`
+			if !strings.Contains(calls[1].stderr, alarm) {
 				t.Errorf("the alarm omits the reason: %s", calls[1].stderr)
 			}
 			if closed.EndedBy != "charlie" || closed.Code != "" || closed.KeyRound != rounds[i] {

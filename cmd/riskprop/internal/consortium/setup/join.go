@@ -200,13 +200,13 @@ var supersededEntries = regexp.MustCompile(
 // rewriteConfig updates the text of a configuration file to use the invitation. It returns the new
 // text, and the removed lines that differ from the defaults of "riskprop init".
 func (j *joiner) rewriteConfig(old []byte) (text, removed []byte) {
-	defaults := IdentityOptions{Name: config.Name(j.party.Name), Role: string(j.role)}.configText()
+	defaults := string(IdentityOptions{Name: config.Name(j.party.Name), Role: string(j.role)}.configText())
 	keepsData := strings.Contains(j.party.Data, "MONTH")
 	text = supersededEntries.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
 		if keepsData && bytes.HasPrefix(entry, []byte("data")) {
 			return entry
 		}
-		if !bytes.Contains(defaults, append([]byte{'\n'}, entry...)) {
+		if !strings.Contains(defaults, "\n"+strings.ReplaceAll(string(entry), "\r", "")) {
 			removed = append(removed, entry...)
 		}
 		return nil

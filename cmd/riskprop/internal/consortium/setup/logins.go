@@ -92,8 +92,9 @@ func warnOfRestored(u *ui.UI, previous, next *config.Consortium, accounts []byte
 
 var commentLines = regexp.MustCompile(`(?m)^\s*(#|//).*`)
 
-// partiesOf returns the NATS users of the members and the auditor.
-func partiesOf(c *config.Consortium) (users []serverconf.User) {
+// partiesOf returns the NATS users of the operator, the members and the auditor.
+func partiesOf(c *config.Consortium) []serverconf.User {
+	users := []serverconf.User{userOf(c.Operator)}
 	for _, member := range c.Members {
 		users = append(users, userOf(member))
 	}
