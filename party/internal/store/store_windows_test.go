@@ -41,7 +41,7 @@ func TestWindowsOpenFileKeepsFolders(t *testing.T) {
 	b := newBank(t, map[string]string{accounts: "old", "new/accounts.csv": "new", other: "1"})
 	replace := func() error { return b.Replace(month, "new") }
 	wantBlocked(t, accounts, replace)
-	wantBlocked(t, other, func() error { return moveAside("scores/run", func(_, _ string) {}) })
+	wantBlocked(t, other, func() error { return moveAside("scores/run", t.Logf) })
 	wantFiles(t, accounts+"=old", "new/accounts.csv=new", other+"=1")
 	must(t, replace())
 	wantFiles(t, "data/2026-10/.a.replaced/accounts.csv=old", accounts+"=new", other+"=1")
