@@ -36,12 +36,8 @@ func keep(from, path string, warn Warn) error {
 
 // moveEdited moves the kept copies from one data folder to another, and adds a kept copy of each
 // data file that differs from its hash in written.
-func moveEdited(from, to string, written map[string]step.File, warn Warn) error {
-	old, err := dataLayout.classify(from)
-	if err != nil {
-		return err
-	}
-	for _, path := range old.Copies {
+func moveEdited(from Item, to string, written map[string]step.File, warn Warn) error {
+	for _, path := range from.Copies {
 		target := filepath.Join(to, filepath.Base(path))
 		if Exists(target) {
 			target = freeCopyPath(keptCopy.ReplaceAllString(target, "$1.csv"))
@@ -52,7 +48,7 @@ func moveEdited(from, to string, written map[string]step.File, warn Warn) error 
 	}
 	for _, name := range DataFiles {
 		path := filepath.Join(to, name)
-		if err := KeepData(filepath.Join(from, name), path, path, written[name], warn); err != nil {
+		if err := KeepData(filepath.Join(from.Path, name), path, path, written[name], warn); err != nil {
 			return err
 		}
 	}

@@ -103,10 +103,14 @@ func (b Bank) Settle(m Month, warn Warn) (kept string, err error) {
 		_ = RemoveCache(old) // audits do not need the cache, but leaving it is harmless
 		return session, os.Rename(old, b.KeptDir(m, session))
 	}
-	if err := moveEdited(old, dir, record.Written, warn); err != nil {
+	files, err := dataLayout.classify(old)
+	if err != nil {
 		return "", err
 	}
-	if err := moveForeign(old, dir); err != nil {
+	if err := moveEdited(files, dir, record.Written, warn); err != nil {
+		return "", err
+	}
+	if err := moveForeign(files, dir); err != nil {
 		return "", err
 	}
 	if err := os.Rename(old, discarded); err != nil {
@@ -167,12 +171,8 @@ func (b Bank) ClaimRunDir(session string, warn Warn) error {
 
 // moveForeign moves users' files between data folders, appending keptSuffix to names that are taken
 // or reserved by riskprop.
-func moveForeign(from, to string) error {
-	content, err := dataLayout.classify(from)
-	if err != nil {
-		return err
-	}
-	for _, path := range content.Foreign {
+func moveForeign(from Item, to string) error {
+	for _, path := range from.Foreign {
 		name := filepath.Base(path)
 		if slices.Contains(dataLayout, name) {
 			name += keptSuffix

@@ -20,9 +20,12 @@ func (t Tables) looksEdited(path string) bool {
 // recordedSize returns the size that "riskprop monthly" of release 0.7.0 recorded for the table at
 // path, or 0 if there is none that still applies.
 func (t Tables) recordedSize(path string) int64 {
+	if t.Data == "" {
+		return 0
+	}
 	dir, name := filepath.Split(path)
 	record, _ := ReadRecord(t.Data) // the record is optional, and "riskprop monthly" reports a corrupt one
-	if t.Data == "" || record.Session != filepath.Base(dir) {
+	if record.Session != filepath.Base(dir) {
 		return 0
 	}
 	// "riskprop report" replaced the cases and the page without updating the record.

@@ -157,7 +157,8 @@ func TestLeadsAfterLearning(t *testing.T) {
 
 func TestLearnWarnsOfChance(t *testing.T) {
 	writeTrial(t)
-	writeText(t, "list.csv", "account,suspect\nnorth0,0\nnorth14,1\nnorth22,1\nnorth31,1\nnorth40,1\nnorth49,1\nnorth57,1\n")
+	writeText(t, "list.csv",
+		"account,suspect\nnorth0,0\nnorth14,1\nnorth22,1\nnorth31,1\nnorth40,1\nnorth49,1\nnorth57,1\n")
 	got := prepareTrial(t, "--scores", "list.csv", "--learn", "--out", "data")
 	if got.Status != cli.StatusOK || !strings.Contains(got.Stderr, "warning: the model of north ") {
 		t.Errorf("%+v", got)

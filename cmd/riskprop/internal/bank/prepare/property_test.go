@@ -24,7 +24,8 @@ var awkwardIDs = []string{
 	"id", "risk_score", "id_source", "account", "sep=;", "# 1", "#1", "// x", "-- x", "--", "5 rows", "Page 1", "SELECT 1",
 	"ac1", "AC1", "Ac1", "müller", "MÜLLER", "N/A", "unknown", "(no payer)", "0", "007", "7", "1.5", "1,5", "-1", "1e5",
 	"=1+1", "'x", "'=x", "+31", "@home", `a"b`, `"a"`, `a\`, `\N`, `a\,b`, `'\u{41}`, "a;b;c;d", "a|b|c", "a~b", "a, b",
-	"a\u00a0b", "a\u202eb", "\ufeffa", "a\u200b", "EUR", "€", "2026-11-02", "PK", "<html>", "{", strings.Repeat("é", 100),
+	"a\u00a0b", "a\u202eb", "\ufeffa", "a\u200b", "EUR", "€", "2026-11-02", "PK", "<html>", "{",
+	strings.Repeat("é", 100),
 	"NL91ABNA0417164300", "nl91 abna 0417 1643 00", "IBAN NL91ABNA0417164300", "'NL91ABNA0417164300",
 }
 

@@ -83,7 +83,8 @@ func renderAccounts(u *ui.UI, previous, v *config.Invitation, dir string) (strin
 func warnOfRestored(u *ui.UI, previous, next *config.Consortium, accounts []byte) {
 	accounts = commentLines.ReplaceAll(accounts, nil)
 	for _, user := range partiesOf(next) {
-		if slices.Contains(partiesOf(previous), user) && !bytes.Contains(accounts, []byte(user.NKey)) {
+		known, found := previous.Find(user.Name)
+		if found && userOf(known) == user && !bytes.Contains(accounts, []byte(user.NKey)) {
 			u.Warn("%s has no login in %s, and --accounts restores it: if it must stay out, "+
 				"remove it again before you reload the servers", user.Name, accountsFile)
 		}

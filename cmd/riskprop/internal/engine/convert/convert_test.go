@@ -421,7 +421,8 @@ func TestBankNames(t *testing.T) {
 	o := prepare(t, plainMap, others+"1,Z,2,,3,2026-10-01\n")
 	o.wantSuccess(t)
 	if !strings.Contains(o.stdout, "Rows skipped: 1 (between other banks).") ||
-		!strings.Contains(o.stderr, `payments between other banks: if one of the names "Z", "INGBNL2A" means a, map it under banks`) {
+		!strings.Contains(o.stderr,
+			`payments between other banks: if one of the names "Z", "INGBNL2A" means a, map it under banks`) {
 		t.Errorf("%s%s", o.stdout, o.stderr)
 	}
 	// Rows that add up to one payment are counted separately. A row skipped for another reason is
