@@ -131,7 +131,7 @@ func checkLayers(folder, target string) error {
 		return errImpure
 	case top != "party" && top != "cmd" && !isWithin(target, top):
 		return fmt.Errorf("%s must not depend on the rest of the module", top)
-	case folder == "party/node" && !slices.Contains([]string{"party", "schema", "bus"}, target):
+	case folder == "party/node" && !slices.Contains([]string{"party", "schema", "bus", "bus/disk"}, target):
 		return errors.New("the driver must work with any log and protocol")
 	case isCommand && folder != cli && !isWithin(target, folder):
 		return errors.New("only the command line may import a command")

@@ -3,11 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"math"
-	"runtime/debug"
-	"runtime/metrics"
-	"slices"
-	"sync"
 	"time"
 
 	"riskprop/bus"
@@ -19,134 +14,158 @@ const (
 	// minReadAheadParts is the minimum number of parts that a message must have to be read ahead.
 	// For shorter messages, polling costs more than it saves.
 	minReadAheadParts = 16
-	// pollInterval is the delay between requests for a part that has not been written yet.
-	pollInterval = 250 * time.Millisecond
-	// defaultAheadBudget is the read-ahead limit, in bytes, if the process has no memory limit.
-	defaultAheadBudget = 1 << 30
+	// pollInterval is the shortest delay between requests for a part that has not been written yet.
+	// The delay grows to 1/pollBackoff of the time for which the sender has been silent.
+	pollInterval, pollBackoff = 250 * time.Millisecond, 16
 )
 
-// aheadReader downloads incoming parts while this party computes and uploads its own. The heads
-// that authenticate the parts may not exist yet, so they are cached without being verified or
-// decrypted. A cached part is verified when it is used, like any other part.
+// aheadReader downloads a round's long messages into a spool while their senders are still writing
+// them. The heads that authenticate the parts may not exist yet, so the parts are stored as the log
+// holds them, without being verified or decrypted. The node gets them by using the aheadReader as
+// its log, and then verifies them like any other part.
 type aheadReader struct {
-	node    *node
-	cancel  context.CancelFunc
-	ended   chan struct{}
-	running sync.WaitGroup
-	read    []map[schema.Slot][]byte // downloaded records, one map per message
+	bus.Log
+	cancel    context.CancelFunc
+	spool     *spool
+	downloads map[schema.Slot]*download // by the slot of the message's first part
 }
 
-// readAhead starts downloading the current round's long messages, each up to the minimum size given
-// in the round's plan. If they exceed the memory budget, it reads the same fraction of each. It
-// does nothing unless the log is a [bus.Remote].
-func (n *node) readAhead() *aheadReader {
+// download is the read-ahead of one message.
+type download struct {
+	next schema.Slot // first part that is not stored yet
+	end  schema.Part // number of parts that the plan allows
+	// threshold is a part that must be on the log before any is stored, because the plan does not
+	// show that the message is long. It is 0 if the plan does.
+	threshold schema.Part
+
+	stopped context.Context // done once no more reads may start; those in flight still finish
+	stop    context.CancelFunc
+	done    chan struct{} // closed when the last read has finished
+}
+
+// readAhead starts downloading the current round's long messages, unless it already has. It needs a
+// folder, and a log that is a [bus.Remote].
+func (n *node) readAhead() {
+	if reads, _ := bus.Window(n.Log); reads == 0 || n.ReadAheadDir == "" || n.ahead != nil {
+		return
+	}
 	ctx, cancel := context.WithCancel(n.ctx)
-	a := &aheadReader{node: n, cancel: cancel, ended: make(chan struct{})}
-	if reads, _ := bus.Window(n.Log); reads == 0 {
-		return a
-	}
-	messages := slices.DeleteFunc(slices.Clone(n.Machine.Round().Plan().Messages), func(m party.Message) bool {
-		return !n.canRead(m) || m.Withheld || schema.Parts(m.Min, m.Width) < minReadAheadParts
-	})
-	total := 0.0
-	for _, m := range messages {
-		total += float64(schema.Parts(m.Min, m.Width)) * schema.MaxRecord
-	}
-	share := min(1, aheadBudget()/total)
-	for _, m := range messages {
-		var slots []schema.Slot
-		for part := range int(share * float64(schema.Parts(m.Min, m.Width))) {
-			if slot := n.partSlot(m, part); n.cache[slot].data == nil {
-				slots = append(slots, slot)
-			}
+	a := &aheadReader{n.Log, cancel, newSpool(n.ReadAheadDir), make(map[schema.Slot]*download)}
+	n.ahead = a
+	for _, m := range n.Machine.Round().Plan().Messages {
+		parts := schema.Parts(m.Max, m.Width)
+		if !n.canRead(m) || m.Withheld || parts < minReadAheadParts {
+			continue
 		}
-		read := make(map[schema.Slot][]byte)
-		a.read = append(a.read, read)
-		a.running.Go(func() { a.poll(ctx, slots, read) })
+		d := &download{next: n.partSlot(m, 0), end: schema.Part(parts), done: make(chan struct{})}
+		a.downloads[d.next] = d
+		if schema.Parts(m.Min, m.Width) < minReadAheadParts {
+			d.threshold = minReadAheadParts - 1
+		}
+		for n.cache[d.next].data != nil {
+			d.next.Part++
+		}
+		d.stopped, d.stop = context.WithCancel(ctx)
+		go a.poll(ctx, d)
 	}
-	return a
 }
 
-// aheadBudget returns the number of bytes that may be read ahead: half of the memory still
-// available under GOMEMLIMIT, or a default if there is no limit.
-func aheadBudget() float64 {
-	limit := debug.SetMemoryLimit(-1)
-	if limit == math.MaxInt64 {
-		return defaultAheadBudget
+// endReadAhead cancels the round's downloads and frees their disk space. It warns once per run if
+// parts could not be stored.
+func (n *node) endReadAhead() {
+	a := n.ahead
+	if a == nil {
+		return
 	}
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(live)
-	return max(0, float64(limit)-float64(live[0].Value.Uint64())) / 2
+	n.ahead = nil
+	a.cancel()
+	for _, d := range a.downloads {
+		<-d.done
+	}
+	if err := a.spool.close(); err != nil && !n.warnedSpool {
+		n.warnedSpool = true
+		n.Logger.Warn().Err(err).Str("folder", n.ReadAheadDir).
+			Msg("cannot prefetch to disk, so large rounds take longer: free some space in the folder")
+	}
 }
 
-// poll downloads the parts in slots as they appear on the log, and stores them in the read map. It
-// stops silently on an oversized part or a log error, leaving the regular fetch to report the
-// problem.
-func (a *aheadReader) poll(ctx context.Context, slots []schema.Slot, read map[schema.Slot][]byte) {
-	for len(slots) > 0 {
+// poll stores d's parts as they appear on the log. It stops silently on an oversized part, a full
+// disk or a log error, leaving the remaining parts and any error report to the regular fetch.
+func (a *aheadReader) poll(ctx context.Context, d *download) {
+	defer close(d.done)
+	for lastFound := time.Now(); d.next.Part < d.end; {
 		select {
-		case <-a.ended:
+		case <-d.stopped.Done():
 			return
-		case <-time.After(pollInterval):
+		case <-time.After(max(pollInterval, time.Since(lastFound)/pollBackoff)):
 		}
-		var absent []schema.Slot
-		// Probe with a single request. If that part exists, fetch the rest concurrently until one
-		// is missing.
-		for _, limit := range []int{1, len(slots)} {
-			requests := func(yield func(schema.Slot) bool) {
-				for ; limit > 0 && len(slots) > 0 && absent == nil && !a.hasEnded(); limit-- {
-					slot := slots[0]
-					slots = slots[1:]
-					if !yield(slot) {
-						return
-					}
-				}
-			}
-			err := bus.GetEach(ctx, a.node.Log, requests, func(slot schema.Slot, data []byte, err error) error {
-				if errors.Is(err, bus.ErrNone) {
-					absent = append(absent, slot)
-					return nil
-				}
-				if len(data) > schema.MaxRecord {
-					return bus.ErrInvalid
-				}
-				read[slot] = data
-				return err
-			})
-			if err != nil {
+		// Probe with a single request. If that part exists, fetch the rest concurrently.
+		probe := max(d.next.Part, d.threshold)
+		found, err := a.storeParts(ctx, d, probe, probe+1)
+		if found && err == nil {
+			_, err = a.storeParts(ctx, d, d.next.Part, d.end)
+		}
+		if err != nil {
+			return
+		}
+		for ; a.spool.has(d.next); d.next.Part++ {
+			lastFound = time.Now()
+		}
+	}
+}
+
+// storeParts downloads d's parts in [from, to) into the spool, and reports whether it found all
+// that it requested. It makes no further requests once a part is missing or d is stopped.
+func (a *aheadReader) storeParts(ctx context.Context, d *download, from, to schema.Part) (found bool, err error) {
+	found = true
+	slots := func(yield func(schema.Slot) bool) {
+		slot := d.next
+		for slot.Part = from; slot.Part < to && found && d.stopped.Err() == nil; slot.Part++ {
+			if !a.spool.has(slot) && !yield(slot) {
 				return
 			}
 		}
-		slots = append(absent, slots...)
 	}
+	err = bus.GetEach(ctx, a.Log, slots, func(slot schema.Slot, data []byte, err error) error {
+		switch {
+		case errors.Is(err, bus.ErrNone):
+			found = false
+			return nil
+		case err != nil:
+			return err
+		case len(data) > schema.MaxRecord:
+			return bus.ErrInvalid
+		}
+		return a.spool.put(slot, data)
+	})
+	return found, err
 }
 
-func (a *aheadReader) hasEnded() bool {
-	select {
-	case <-a.ended:
-		return true
-	default:
-		return false
+// Get returns a part from the spool if possible, and from the log otherwise. The node asks for a
+// part only after its sender's head has arrived, so Get first ends the download of that message.
+func (a *aheadReader) Get(ctx context.Context, subject string) ([]byte, error) {
+	slot, err := schema.ParseSubject(subject)
+	if err != nil {
+		return nil, err
 	}
-}
-
-// stop ends the read-ahead. If written is true, meaning that the party's own writes succeeded, it
-// waits for the reads in flight and adds all results to the node's cache. Otherwise it discards
-// them.
-func (a *aheadReader) stop(written bool) {
-	defer a.running.Wait()
-	defer a.cancel()
-	close(a.ended)
-	if !written {
-		return
-	}
-	a.running.Wait()
-	for _, read := range a.read {
-		for slot, data := range read {
-			a.node.cache[slot] = cachedPart{data: data}
+	first := slot
+	first.Part = 0
+	if d := a.downloads[first]; d != nil {
+		d.stop()
+		select {
+		case <-d.done:
+		case <-ctx.Done():
+			return nil, ctx.Err()
 		}
 	}
+	if data := a.spool.take(slot); data != nil {
+		return data, nil
+	}
+	return a.Log.Get(ctx, subject)
 }
+
+// Window implements [bus.Remote].
+func (a *aheadReader) Window() (reads, writes int) { return bus.Window(a.Log) }
 
 // canRead reports whether message is a broadcast or is addressed to this party. The servers deny
 // access to messages between other members.

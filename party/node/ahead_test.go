@@ -1,17 +1,21 @@
 package node_test
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"iter"
-	"runtime"
-	"runtime/debug"
-	"runtime/metrics"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"riskprop/bus"
 	"riskprop/bus/mem"
@@ -27,11 +31,12 @@ const longMessage = 20 // length in parts; long enough to be read ahead
 type timedTransfer struct {
 	transfer
 	perPart, bobTakes time.Duration
+	bobIsSilent       bool
 }
 
 func (r *timedTransfer) Plan() party.Plan {
 	plan := r.transfer.Plan()
-	plan.Messages = append(plan.Messages, party.Message{From: 1, To: 2, Width: 1 << 18, Min: 1, Max: 1})
+	plan.Messages = append(plan.Messages, party.Message{From: 1, To: 2, Width: 1 << 18, Max: 1})
 	return plan
 }
 
@@ -45,28 +50,36 @@ func (r *timedTransfer) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 				}
 			}
 		case 1:
-			if yield(party.Chunk{To: 2, Data: make([]byte, 1<<18)}, nil) {
+			if !r.bobIsSilent && yield(party.Chunk{To: 2, Data: make([]byte, 1<<18)}, nil) {
 				time.Sleep(r.bobTakes)
 			}
 		}
 	}
 }
 
-// readAhead runs round and returns the number of parts that bob had read when he sent his head
-// (early) and at the end (all).
+// readAhead runs round, in which alice sends bob a long message unless round says otherwise. It
+// returns the number of parts that bob had read when he sent his head (early) and at the end (all).
 func readAhead(t *testing.T, round timedTransfer, wrap func(bus.Log) bus.Log) (early, all int, err error) {
 	t.Helper()
-	w := newWorld(t)
-	round.transfer = transfer{bulk: bulk{parts: longMessage}, to: 1}
-	configs := []node.Config{w.bulkNode(t, 0, &round), w.bulkNode(t, 1, &round), w.bulkNode(t, 2, &round)}
-	log := &remoteLog{Log: wrap(configs[1].Log)}
-	configs[1].Log, configs[1].Observe = log, func(e node.Event) {
+	configs, log := readAheadNodes(t, round, wrap)
+	configs[1].Observe = func(e node.Event) {
 		if e.Kind == node.Sent {
-			early = log.reads.completed
+			early = log.reads.count()
 		}
 	}
 	_, errs := runAll(t.Context(), configs)
-	return early, log.reads.completed, errs[1]
+	return early, log.reads.count(), errs[1]
+}
+
+// readAheadNodes returns the nodes of a session with round, and bob's log. Only bob reads ahead.
+func readAheadNodes(t *testing.T, round timedTransfer, wrap func(bus.Log) bus.Log) ([]node.Config, *remoteLog) {
+	t.Helper()
+	w := newWorld(t)
+	round.parts, round.to = cmp.Or(round.parts, longMessage), 1
+	configs := []node.Config{w.bulkNode(t, 0, &round), w.bulkNode(t, 1, &round), w.bulkNode(t, 2, &round)}
+	log := &remoteLog{Log: wrap(configs[1].Log)}
+	configs[1].Log, configs[1].ReadAheadDir = log, t.TempDir()
+	return configs, log
 }
 
 func unwrapped(log bus.Log) bus.Log { return log }
@@ -91,15 +104,203 @@ func TestReadsAheadWhileItComputes(t *testing.T) {
 	}
 }
 
-func TestReadAheadRespectsMemoryLimit(t *testing.T) {
-	runtime.GC()
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(live)
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(live[0].Value.Uint64()) + 8<<20))
+// A message whose size the plan leaves open, as it does for tags, is read ahead once it has proved
+// to be long. A short message never is, so a small session creates no file.
+func TestOnlyLongMessagesAreReadAhead(t *testing.T) {
+	for _, c := range []struct {
+		round        transfer
+		early, files int
+	}{
+		{transfer{bulk: bulk{parts: 16}}, 16, 1},
+		{transfer{bulk: bulk{parts: 16}, unknownSize: true}, 16, 1},
+		{transfer{bulk: bulk{parts: 15}}, 0, 0},
+		{transfer{bulk: bulk{parts: 15}, unknownSize: true}, 0, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			disk := node.SimulateDisk(t, 1<<40)
+			early, all, err := readAhead(t, timedTransfer{transfer: c.round, bobTakes: time.Minute}, unwrapped)
+			if err != nil || early != c.early || all != c.round.parts || len(disk.Files()) != c.files {
+				t.Errorf("%+v: %d parts read ahead, %d in all, %d files: %v", c.round, early, all, len(disk.Files()), err)
+			}
+		})
+	}
+}
+
+func TestNoReadAheadWithoutAFolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		early, all, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, unwrapped)
-		if err != nil || early > 8 || all != longMessage {
-			t.Errorf("%d parts read ahead, %d in all: %v", early, all, err)
+		disk := node.SimulateDisk(t, 1<<40)
+		configs, log := readAheadNodes(t, timedTransfer{perPart: time.Second, bobTakes: time.Minute}, unwrapped)
+		configs[1].ReadAheadDir = ""
+		early := -1
+		time.AfterFunc(time.Minute-time.Second, func() { early = log.reads.count() })
+		if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil || early != 0 || len(disk.Files()) > 0 {
+			t.Errorf("%d parts read ahead, %d files: %v", early, len(disk.Files()), errs)
+		}
+	})
+}
+
+// Bob downloads each part once, and has all but the last before alice's head arrives, whether he
+// finishes sending first, has nothing to send, or was restarted after sending.
+func TestReadsAheadUntilTheHeadArrives(t *testing.T) {
+	for _, name := range []string{"finishes first", "sends no parts", "restarted"} {
+		synctest.Test(t, func(t *testing.T) {
+			round := timedTransfer{perPart: 10 * time.Second, bobIsSilent: name == "sends no parts"}
+			configs, log := readAheadNodes(t, round, unwrapped)
+			if name == "restarted" {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				first, machine := configs[1], *configs[1].Machine
+				first.Machine = &machine
+				if stats, err := node.Run(ctx, first); stats.Records != 2 || !errors.Is(err, context.DeadlineExceeded) {
+					t.Fatalf("%+v: %v", stats, err)
+				}
+			}
+			early := 0
+			configs[1].Observe = func(e node.Event) {
+				if e.Kind == node.Received && e.Party == "alice" {
+					early = log.reads.count()
+				}
+			}
+			_, errs := runAll(t.Context(), configs)
+			if all := log.reads.count(); errors.Join(errs...) != nil || early < longMessage-1 || all != longMessage {
+				t.Errorf("%s: %d parts read ahead, %d in all: %v", name, early, all, errs)
+			}
+		})
+	}
+}
+
+// If alice has finished before bob starts, he still downloads her parts once, while he computes.
+func TestReadsAheadAfterTheHead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		configs, log := readAheadNodes(t, timedTransfer{bobTakes: time.Minute}, unwrapped)
+		go runAll(t.Context(), []node.Config{configs[0], configs[2]})
+		synctest.Wait()
+		start := time.Now()
+		_, err := node.Run(t.Context(), configs[1])
+		if took := time.Since(start); err != nil || log.reads.count() != longMessage || took > 62*time.Second {
+			t.Errorf("%d parts read in %v: %v", log.reads.count(), took, err)
+		}
+	})
+}
+
+// The file is only a cache: whatever happens to it, bob downloads the affected parts again and
+// finishes the round.
+func TestSurvivesAFaultyDisk(t *testing.T) {
+	// alice has written ten parts by the time of the fault, and bob has stored them.
+	const faultAt = 105 * time.Second
+	for name, c := range map[string]struct {
+		fault func(*node.SimulatedDisk, *os.File) error
+		again int // number of parts that bob downloads twice
+		warns bool
+	}{
+		"flipped bit": {again: 1, fault: func(_ *node.SimulatedDisk, f *os.File) error {
+			b := make([]byte, 1)
+			_, failure := f.ReadAt(b, 1<<20)
+			_, err := f.WriteAt([]byte{b[0] ^ 1}, 1<<20)
+			return errors.Join(failure, err)
+		}},
+		"truncated": {again: 10, fault: func(_ *node.SimulatedDisk, f *os.File) error { return f.Truncate(0) }},
+		"I/O errors": {again: 11, warns: true,
+			fault: func(_ *node.SimulatedDisk, f *os.File) error { return f.Close() }},
+		"filled by others": {again: 11, warns: true, fault: func(d *node.SimulatedDisk, _ *os.File) error {
+			d.Use(d.Free())
+			return nil
+		}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			disk := node.SimulateDisk(t, 1<<40)
+			time.AfterFunc(faultAt, func() {
+				if err := c.fault(disk, disk.Files()[0]); err != nil {
+					t.Error(err)
+				}
+			})
+			configs, log := readAheadNodes(t, timedTransfer{perPart: 10 * time.Second}, unwrapped)
+			var warnings bytes.Buffer
+			configs[1].Logger = zerolog.New(&warnings).Level(zerolog.WarnLevel)
+			_, errs := runAll(t.Context(), configs)
+			again, warns := log.reads.count()-longMessage, warnings.Len() > 0
+			if errors.Join(errs...) != nil || again != c.again || warns != c.warns {
+				t.Errorf("%s: %d parts read again, warnings %q: %v", name, again, &warnings, errs)
+			}
+		})
+	}
+}
+
+func TestSurvivesAMissingFolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		configs, log := readAheadNodes(t, timedTransfer{bobTakes: time.Minute}, unwrapped)
+		configs[1].ReadAheadDir = filepath.Join(t.TempDir(), "missing")
+		if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil || log.reads.count() != longMessage+1 {
+			t.Errorf("%d parts read: %v", log.reads.count(), errs)
+		}
+	})
+}
+
+// floodedLog holds a part of the largest size in every slot of alice's, as if she had written the
+// longest message that the plan allows. Her head never arrives.
+type floodedLog struct {
+	bus.Log
+	part []byte
+}
+
+func (l floodedLog) Get(ctx context.Context, subject string) ([]byte, error) {
+	if strings.Contains(subject, ".bob.alice.") {
+		return l.part, nil
+	}
+	return l.Log.Get(ctx, subject)
+}
+
+// However much a member sends, and however many parties share the disk, their files leave the
+// reserve free. They give way to results that need more than the reserve, and end with the run.
+func TestLeavesDiskSpace(t *testing.T) {
+	const spare = 16 << 20 // free space above the reserve
+	flood := func(log bus.Log) bus.Log { return floodedLog{log, make([]byte, schema.MaxRecord)} }
+	for _, c := range []struct {
+		parties int
+		stagger time.Duration
+		results bool
+	}{{1, 0, false}, {1, 0, true}, {8, 0, true}, {8, time.Minute, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			disk := node.SimulateDisk(t, node.DiskReserve+spare)
+			ctx, cancel := context.WithCancel(t.Context())
+			var running sync.WaitGroup
+			for range c.parties {
+				configs, _ := readAheadNodes(t, timedTransfer{transfer: transfer{unknownSize: true}}, flood)
+				running.Go(func() { runAll(ctx, configs[1:]) })
+				time.Sleep(c.stagger)
+			}
+			time.Sleep(time.Minute)
+			size := disk.Spooled()
+			if size > spare || (c.parties == 1 && size != spare/2) || len(disk.Files()) < min(c.parties, 4) {
+				t.Errorf("%+v: %d files hold %d bytes", c, len(disk.Files()), size)
+			}
+			if c.results {
+				disk.Use(node.DiskReserve / 2)
+				time.Sleep(time.Second / 5)
+				disk.Use(node.DiskReserve/2 + spare)
+				if free := disk.Free(); free != 0 {
+					t.Errorf("%+v: %d bytes are free after results that fill the disk", c, free)
+				}
+			}
+			cancel()
+			running.Wait()
+			if size := disk.Spooled(); size != 0 {
+				t.Errorf("%+v: %d bytes are left after the run", c, size)
+			}
+		})
+	}
+}
+
+// A round's file is deleted before the next round begins, and so before the party writes that
+// round's watermark, or its results.
+func TestFileEndsWithItsRound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := node.SimulateDisk(t, 1<<40)
+		configs, _ := readAheadNodes(t, timedTransfer{bobTakes: time.Minute}, unwrapped)
+		spooled := make(map[node.Kind]int64) // by the last event of each kind
+		configs[1].Observe = func(e node.Event) { spooled[e.Kind] = disk.Spooled() }
+		if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil || spooled[node.Sent] == 0 || spooled[node.Began] > 0 {
+			t.Errorf("bytes at each kind of event: %v: %v", spooled, errs)
 		}
 	})
 }
@@ -130,8 +331,7 @@ func (l oversizedLog) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
-// The read-ahead memory budget assumes parts of valid size, so an oversized part must stop the
-// read-ahead.
+// No head can list an oversized part, so one stops the read-ahead.
 func TestOversizedPartsAreNotReadAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, func(log bus.Log) bus.Log { return oversizedLog{log} })
@@ -239,7 +439,7 @@ func TestDoesNotRequestPartsForOtherMembers(t *testing.T) {
 		var configs []node.Config
 		for i := range 2 {
 			config := w.bulkNode(t, i, &votedSelfMessage{votedBulk{bulk{parts: 2, compute: func(int) { time.Sleep(time.Second / 3) }}}})
-			config.Ticks, config.Grace = time.Tick(time.Second), time.Minute
+			config.Ticks, config.Grace, config.ReadAheadDir = time.Tick(time.Second), time.Minute, t.TempDir()
 			config.Log = instantRemote{w.store.Open(func(step mem.Step) error {
 				if strings.Contains(step.Subject, ".charlie.charlie.") {
 					t.Errorf("member %d asks for %s", i, step.Subject)

@@ -15,16 +15,10 @@ import (
 // perform executes the machine's pending effects. Parts are written in the background while the
 // machine computes the next one and the node reads ahead. Any other effect first waits for those
 // writes to finish.
-func (n *node) perform() (err error) {
+func (n *node) perform() error {
 	w := &writeWindow{node: n}
 	w.ctx, w.cancel = context.WithCancel(n.ctx)
 	defer w.close()
-	var ahead *aheadReader
-	defer func() {
-		if ahead != nil {
-			ahead.stop(err == nil)
-		}
-	}()
 	var fetches []schema.Slot // fetched together after all other effects
 	withheld := make(map[schema.Slot]bool)
 	for effect, err := range n.Machine.Ready() {
@@ -39,8 +33,8 @@ func (n *node) perform() (err error) {
 			return n.handleError(err)
 		case effect.Op == party.Append && n.ReadOnly: // a read-only replay writes nothing
 		case isPartWrite:
-			if ahead == nil && n.Machine.MustSend() { // start now that any existing parts have been restored
-				ahead = n.readAhead()
+			if n.Machine.MustSend() { // start now that any existing parts have been restored
+				n.readAhead()
 			}
 			err = w.begin(effect)
 		case effect.Op == party.Append:

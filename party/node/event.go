@@ -130,6 +130,7 @@ func (n *node) syncRound() error {
 		plan := n.Machine.Round().Plan()
 		n.reportedRound = number
 		n.clock.waiting = waiting{}
+		n.endReadAhead()
 		clear(n.pages)
 		clear(n.cache)
 		clear(n.failures)

@@ -25,7 +25,7 @@ type transfer struct {
 	fresh       bool
 	fill        byte
 	silent      bool // send nothing; set for bob and charlie
-	unknownSize bool // plan a minimum size of 0, which disables read-ahead
+	unknownSize bool // plan any size up to the largest that a head can list
 }
 
 func (r *transfer) Plan() party.Plan {
@@ -36,7 +36,7 @@ func (r *transfer) Plan() party.Plan {
 		Collect:  func() party.Collector { return r },
 	}
 	if r.unknownSize {
-		plan.Messages[0].Min = 0
+		plan.Messages[0].Min, plan.Messages[0].Max = 0, (schema.MaxPart+1)*schema.PerPart(bulkWidth)
 	}
 	return plan
 }
@@ -80,22 +80,11 @@ func linkRates(b *testing.B, mbit, parts int, ahead bool, wrap func(bus.Log) bus
 	site := servertest.New(b, 1, true, w.roster.Names()...)
 	site.StartAll(b)
 	defer site.Servers[0].Shutdown()
-	link := linktest.New(linktest.Shape{Mbit: float64(mbit), RoundTrip: 40 * time.Millisecond})
-	defer link.Close()
-	address, err := link.To(strings.TrimPrefix(site.URLs()[0], "tls://"))
-	if err != nil {
-		b.Fatal(err)
+	log := openOverLink(b, site, "alice", mbit)
+	configs := w.transferNodes(b, &transfer{bulk: bulk{parts: parts}})
+	if ahead {
+		configs[0].ReadAheadDir = b.TempDir()
 	}
-	nc, err := jet.Dial(b.Context(), []string{"tls://" + address}, site.Credentials("alice"))
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer nc.Close()
-	log, err := jet.New(b.Context(), nc, jet.Config{Stream: servertest.Stream, Party: "alice", APIPrefix: jet.MemberAPIPrefix})
-	if err != nil {
-		b.Fatal(err)
-	}
-	configs := w.transferNodes(b, &transfer{bulk: bulk{parts: parts}, unknownSize: !ahead})
 	configs[0].Log, configs[1].Log, configs[2].Log = wrap(log), site.Open(b, "bob"), site.Open(b, "charlie")
 	var sent time.Time
 	var megabits float64
@@ -109,6 +98,26 @@ func linkRates(b *testing.B, mbit, parts int, ahead bool, wrap func(bus.Log) bus
 		b.Fatal(errs)
 	}
 	return up, megabits / time.Since(sent).Seconds()
+}
+
+// openOverLink opens member's log over a link of its own, with a round trip of 40 ms.
+func openOverLink(b *testing.B, site *servertest.Site, member string, mbit int) bus.Log {
+	link := linktest.New(linktest.Shape{Mbit: float64(mbit), RoundTrip: 40 * time.Millisecond})
+	b.Cleanup(link.Close)
+	address, err := link.To(strings.TrimPrefix(site.URLs()[0], "tls://"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	nc, err := jet.Dial(b.Context(), []string{"tls://" + address}, site.Credentials(member))
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(nc.Close)
+	log, err := jet.New(b.Context(), nc, jet.Config{Stream: servertest.Stream, Party: member, APIPrefix: jet.MemberAPIPrefix})
+	if err != nil {
+		b.Fatal(err)
+	}
+	return log
 }
 
 func (w *world) transferNodes(t testing.TB, round *transfer) []node.Config {

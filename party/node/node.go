@@ -11,9 +11,9 @@
 // parts that the party no longer needs ([party.Machine.Skip]), and resumes at the end of the log.
 //
 // On a [bus.Remote] log, the node transfers several parts concurrently, and applies parts while it
-// reads others. While the party computes and uploads its messages, the node downloads incoming
-// parts in advance, using up to half of the memory available under GOMEMLIMIT, or 1 GiB if there is
-// no limit. Any other log is accessed one call at a time.
+// reads others. Given [Config].ReadAheadDir, it also downloads long messages while their senders
+// are still writing them, and while the party computes and uploads its own. Any other log is
+// accessed one call at a time.
 //
 // Duplicates and records that no member signed are counted, logged and ignored. If one occupies the
 // slot of a member's next head, the node logs a warning, because that head can then never be
@@ -110,6 +110,12 @@ type Config struct {
 	// may be in transit, so the wait for heads does not time out. If Current is nil, reaching the
 	// end of the log is enough.
 	Current func() bool
+
+	// ReadAheadDir is a folder in which the node may cache a round's parts until it can verify them,
+	// so that downloading overlaps with uploading. The cache is an unnamed file, which exists only
+	// during rounds with long messages, and gives way to other files if the disk fills up. If
+	// ReadAheadDir is empty, the node creates no file and does not read ahead.
+	ReadAheadDir string
 }
 
 // ErrLate indicates that a party tried to join a session after its deadline. The party writes
@@ -149,6 +155,7 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 		func() error { return n.locked(n.caughtUp) })
 	cancel(err)
 	ticking.Wait()
+	n.endReadAhead()
 	if cause := context.Cause(inner); errors.Is(err, context.Canceled) && ctx.Err() == nil {
 		err = cause // the tick goroutine cancelled the run; return its error
 	}
@@ -187,7 +194,9 @@ type node struct {
 	clock           clock
 	warned          map[string]int // for each member, 1 + the round of the last warning about an ignored record
 
-	cache        map[schema.Slot]cachedPart // this round's parts from lookup, readAhead and othersProgressed
+	ahead        *aheadReader               // nil until readAhead starts in this round
+	warnedSpool  bool                       // whether endReadAhead has logged its warning
+	cache        map[schema.Slot]cachedPart // this round's parts from lookup and othersProgressed
 	failures     map[schema.Slot]failedPart
 	warnedAbsent int // 1 + the last round with a missing-part warning
 	// backlog is set if prefetch ran out of time and had either made progress or left parts
@@ -352,6 +361,7 @@ func (n *node) send() error {
 		return err
 	}
 	n.sentRound = number
+	n.readAhead() // in case this party had no parts to write
 	n.reportSent(n.stats.Records-before.Records, n.stats.Bytes-before.Bytes, time.Since(start))
 	return nil
 }

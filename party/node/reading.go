@@ -17,7 +17,7 @@ import (
 // cachedPart is a part that was downloaded before it was needed, or one that this party wrote
 // before a restart and has found on a remote log.
 type cachedPart struct {
-	digest [sha256.Size]byte // record hash, to avoid a second upload; zero if read ahead
+	digest [sha256.Size]byte // record hash, to avoid a second upload; zero if not this party's
 	data   []byte            // record contents, to avoid a second download; may be nil
 }
 
@@ -99,8 +99,9 @@ func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byt
 	return flush()
 }
 
-// getCached is like [bus.GetEach], but takes parts from n.cache where possible and evicts them. It
-// preserves the order of slots, which determines who is blamed if several parts are invalid.
+// getCached is like [bus.GetEach], but takes parts from n.cache or n.ahead where possible and
+// evicts them. It preserves the order of slots, which determines who is blamed if several parts are
+// invalid.
 func (n *node) getCached(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var failure error
 	var queue []schema.Event // parts awaiting delivery; Raw is nil for those still downloading
@@ -122,7 +123,11 @@ func (n *node) getCached(slots iter.Seq[schema.Slot], each func(schema.Slot, []b
 			}
 		}
 	}
-	err := bus.GetEach(n.ctx, n.Log, missing, func(slot schema.Slot, data []byte, err error) error {
+	log := n.Log
+	if n.ahead != nil {
+		log = n.ahead
+	}
+	err := bus.GetEach(n.ctx, log, missing, func(slot schema.Slot, data []byte, err error) error {
 		queue = queue[1:]
 		failure = each(slot, data, err)
 		drain()

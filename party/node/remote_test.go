@@ -62,6 +62,12 @@ func (c *traffic) transmit(subject string, do func() error) error {
 	return err
 }
 
+func (c *traffic) count() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.completed
+}
+
 func (l *remoteLog) Window() (reads, writes int) { return testWindow, testWindow }
 
 func (l *remoteLog) Append(ctx context.Context, subject string, data []byte) error {
@@ -87,6 +93,7 @@ func (w *world) runRemote(t *testing.T, round transfer, failing string, want err
 	t.Helper()
 	configs := w.transferNodes(t, &round)
 	log := &remoteLog{Log: configs[0].Log, failSuffix: failing}
+	configs[0].ReadAheadDir = t.TempDir()
 	if configs[0].Log = log; want != nil {
 		configs = configs[:1]
 	}

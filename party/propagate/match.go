@@ -52,8 +52,10 @@ func (r *match) Plan() party.Plan {
 func (r *match) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		all := r.sharedEntries()
-		for peer := range r.n {
-			if peer != r.self && !r.own.send(peer, all, yield) {
+		// Each member starts with a different peer, so that all can download from the start. The head
+		// sorts its parts by recipient, so the order changes no record.
+		for i := 1; i < r.n; i++ {
+			if !r.own.send((r.self+i)%r.n, all, yield) {
 				return
 			}
 		}
