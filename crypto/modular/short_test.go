@@ -108,3 +108,20 @@ func TestNonUnitsModuloASquare(t *testing.T) {
 		}
 	})
 }
+
+// The assembly kernels do not check lengths, and access a whole accumulator even if they are given
+// less. The portable code, on which ifma is usually tested, would not show that.
+func TestSubtractGetsAWholeAccumulator(t *testing.T) {
+	eachBackend(t, func(t *testing.T, e *engine) {
+		checked := *e
+		checked.steps.subtract = func(sum, q, offset []uint64, shift uint64) {
+			if len(sum) != e.steps.columns*len(q) {
+				t.Errorf("an accumulator of %d words for a pack of %d", len(sum), len(q))
+			}
+			e.steps.subtract(sum, q, offset, shift)
+		}
+		s := newSource(46)
+		root := s.modulus(100)
+		wantPowers(t, &checked, root, s.unit(root), 50, 2)
+	})
+}
