@@ -21,7 +21,8 @@ type runCost struct {
 	Guessed bool    `json:"other_accounts_guessed"`
 	Memory  int64   `json:"peak_bytes"`
 	CPU     float64 `json:"cpu_seconds"`
-	KeyRead int     `json:"key_bytes_read"` // mean bytes read for key generation; included in Read
+	KeyRead int     `json:"key_bytes_read"`      // mean bytes read for key generation; included in Read
+	Disk    int64   `json:"prefetch_disk_bytes"` // free space with which the party prefetches whole rounds
 
 	// These fields are set from protocol 6 on. Written includes Key and Comparison.
 	Key     int `json:"key_bytes,omitempty"`     // mean bytes written for key generation
@@ -107,6 +108,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		Guessed: guessed,
 		KeyRead: cost.KeyRead(key),
 		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
+		Disk:    cost.Disk(f.Accounts, shared, f.received/max(1, f.Periods), keyBits),
 		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
 	}
 	if t.OwnKey() {

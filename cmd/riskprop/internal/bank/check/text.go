@@ -49,6 +49,10 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 		u.Say("Generating the key writes more: pass a consortium's session file with --session to include that.")
 	}
 	u.Say("Key generation accounts for %s of the data read, on average.", human.Size(int64(f.Cost.KeyRead)))
+	if f.Cost.Disk > 0 {
+		u.Say("To download while it uploads, the party needs %s of free disk space in its state folder.",
+			human.Size(f.Cost.Disk))
+	}
 	if f.Cost.Guessed {
 		u.Say("The traffic also depends on the other banks' accounts, guessed at %d in total. If that is far off, "+
 			"set each member's number under max_accounts in the session file.", f.Cost.Others)

@@ -16,13 +16,16 @@ const (
 	// flowBytes is the cost per edge when memory peaks in a score round. gcOverhead adds 10% to the
 	// ciphertexts' memory in that round for uncollected garbage. Check both with --key-bits 2048.
 	flowBytes, gcOverhead = 25, 1.1
+	// transferBytes is the most that parts in transfer and their garbage add in a score round. It is
+	// reached at about --accounts 20000, where it is four times the ciphertexts' memory.
+	transferBytes = 40_000_000
 )
 
-// Parameters of message transfer in bus/jet and party/node when GOMEMLIMIT is unset.
+// Parameters of message transfer in bus/jet and party/node.
 const (
 	Window     = 16 * 512 << 10 // maximum bytes in flight in each direction
-	ReadAhead  = 1 << 30        // maximum bytes prefetched while computing a round
 	LeastAhead = 16 * 512 << 10 // minimum message size for prefetching
+	reserve    = 512 << 20      // disk space that prefetching leaves free
 	// Hidden is the maximum fraction of a download that overlaps with the upload. It is 2 - 2/x,
 	// where x is the read-ahead speedup ("x-ahead") reported by BenchmarkLink in package node.
 	Hidden = 2. / 3
@@ -49,9 +52,21 @@ const Kept = 0.19
 // scores sent and received per round.
 func Party(accounts, edges, sent, received, keyBits int) int64 {
 	ciphertext := float64(keyBits / 4)
-	sources, outgoing := float64(accounts+received)*ciphertext, float64(min(accounts, sent))*ciphertext
-	scores := flowBytes*float64(edges) + gcOverhead*(sources+outgoing+min(sources, ReadAhead))
+	held := float64(accounts+received+min(accounts, sent)) * ciphertext
+	scores := flowBytes*float64(edges) + gcOverhead*held + min(4*held, transferBytes)
 	return baseBytes + accountBytes*int64(accounts) + max(rowBytes*int64(edges), int64(scores))
+}
+
+// Disk estimates the free disk space with which a party can prefetch a whole round of scores or
+// tags, or returns 0 if the rounds are too small to be prefetched. shared is the number of edges
+// with other members, and the other arguments are as for [Party].
+func Disk(accounts, shared, received, keyBits int) int64 {
+	const tags = 64 // bytes per shared edge: the party's own tag and its peer's
+	round := max(int64(accounts+received)*int64(keyBits/4), tags*int64(shared))
+	if round < LeastAhead {
+		return 0
+	}
+	return reserve + 2*round // prefetching takes at most half of the space above the reserve
 }
 
 // Month estimates the peak memory of the monthly command outside the protocol rounds. Its constants
@@ -78,6 +93,6 @@ type Speed struct{ Account, Update, Edge float64 }
 
 // SpeedOf returns the speed of the named arithmetic backend of package modular.
 func SpeedOf(path string) Speed {
-	known := map[string]Speed{"ifma": {0.25, 0.16, 0.014}, "avx2": {0.6, 0.3, 0.013}, "adx": {1, 0.6, 0.021}}
-	return cmp.Or(known[path], Speed{1.9, 1, 0.1})
+	known := map[string]Speed{"ifma": {0.25, 0.15, 0.014}, "avx2": {0.6, 0.28, 0.013}, "adx": {1, 0.56, 0.021}}
+	return cmp.Or(known[path], Speed{1.9, 0.94, 0.1})
 }

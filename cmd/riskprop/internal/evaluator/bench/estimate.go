@@ -34,12 +34,13 @@ type estimateReport struct {
 	Parties      int     `json:"parties"`
 	Iterations   int     `json:"iterations"`
 	Samples      [2]int  `json:"measured_accounts"`
-	Seconds      float64 `json:"seconds"`           // duration with all parties and the server on this machine
-	CPU          float64 `json:"cpu_seconds"`       // CPU time per party if no work is offloaded to workers
-	Processors   int     `json:"processors"`        // processors per bank
-	Alone        float64 `json:"computing_seconds"` // a party's compute time on a dedicated machine
-	Serial       float64 `json:"serial_seconds"`    // single-threaded portion of a party's compute time
-	Memory       int64   `json:"peak_bytes"`        // peak memory per party
+	Seconds      float64 `json:"seconds"`             // duration with all parties and the server on this machine
+	CPU          float64 `json:"cpu_seconds"`         // CPU time per party if no work is offloaded to workers
+	Processors   int     `json:"processors"`          // processors per bank
+	Alone        float64 `json:"computing_seconds"`   // a party's compute time on a dedicated machine
+	Serial       float64 `json:"serial_seconds"`      // single-threaded portion of a party's compute time
+	Memory       int64   `json:"peak_bytes"`          // peak memory per party
+	Disk         int64   `json:"prefetch_disk_bytes"` // free space with which a party prefetches whole rounds
 	Server       int64   `json:"server_peak_bytes"`
 	Log          int64   `json:"log_bytes"`           // total bytes written by all parties
 	Read         int64   `json:"read_bytes"`          // maximum bytes read by one party
@@ -51,8 +52,8 @@ type estimateReport struct {
 	RoundTrip  float64 `json:"round_trip_seconds"`
 	Transfer   float64 `json:"transfer_seconds"`        // a party's upload time plus download time
 	Session    float64 `json:"session_seconds"`         // duration if each bank has its own machine, link and workers
-	Overlapped float64 `json:"overlapped_seconds"`      // session duration with unlimited prefetching of messages
-	Limit      int64   `json:"overlapped_memory_limit"` // GOMEMLIMIT that unlimited prefetching requires
+	Overlapped float64 `json:"overlapped_seconds"`      // equals Session, since memory does not limit prefetching
+	Limit      int64   `json:"overlapped_memory_limit"` // equals Memory, for the same reason
 
 	Month *monthEstimate `json:"month"`
 
@@ -137,10 +138,11 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 	e := &estimateReport{
 		Accounts: o.Accounts, Transactions: o.Transactions, Parties: measured.Parties, Iterations: measured.Iterations,
 		Samples: samples, Processors: cmp.Or(o.Processors, measured.Processors),
-		Memory: o.partyMemory(), Server: memory.Server(o.Banks + otherAccounts),
+		Server:  memory.Server(o.Banks + otherAccounts),
 		Growth:  math.Pow(float64(o.Accounts)/float64(large.Accounts), rowExponent),
 		Workers: o.Workers, Line: cmp.Or(o.Line, defaultLine), RoundTrip: o.RoundTrip.Seconds(),
 	}
+	e.Memory, e.Disk = o.partySpace()
 	sampled := small.Rounds.plus(large.Rounds)
 	// Key generation is a random search, so the measured runs may be atypical. Scale their CPU time
 	// to that of an average run, in proportion to the bytes written.
@@ -165,8 +167,8 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 	server, here := measured.Server.CPU*float64(e.Log)/float64(sampled.Bytes), float64(measured.Processors)
 	e.Seconds = e.Serial*max(1, parties/here) + (parties*(e.CPU-e.Serial)+server)/here
 	e.Transfer = (total.up + total.down) / e.rate()
-	e.Session, e.Overlapped = e.sessionSeconds(w, memory.ReadAhead), e.sessionSeconds(w, math.Inf(1))
-	e.Limit = e.Memory + 2*int64(w.largestDownload(e.Iterations))
+	e.Session = e.sessionSeconds(w)
+	e.Overlapped, e.Limit = e.Session, e.Memory
 	return e
 }
 
@@ -182,13 +184,16 @@ func (o *Options) bankSize() (accounts, transactions int) {
 	return o.Accounts / o.Banks, o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks)
 }
 
-// partyMemory estimates the peak memory of a party in a random network.
-func (o *Options) partyMemory() int64 {
+// partySpace estimates a party's peak memory and its disk space for prefetching, in a random
+// network.
+func (o *Options) partySpace() (peak, disk int64) {
 	accounts, edges := o.bankSize()
 	// Probability that a given account makes at least one payment to the party's bank.
 	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
 	scores := int(pays * float64(o.Accounts-accounts))
-	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits))
+	shared := edges - o.Transactions/(o.Banks*o.Banks)
+	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits)),
+		memory.Disk(accounts, shared, scores, int(o.KeyBits))
 }
 
 // phase returns the cost of a phase.
@@ -211,10 +216,10 @@ func (e *estimateReport) show(u *ui.UI) {
 	t.Add("of which single-threaded", human.Duration(e.Serial))
 	t.Add(fmt.Sprintf("transfer at %g Mbit/s and %g ms", e.Line, 1000*e.RoundTrip), human.Duration(e.Transfer))
 	t.Add("whole run, with a machine and "+human.Count(e.Workers, "worker")+" at each bank", human.Duration(e.Session))
-	if e.Overlapped < e.Session {
-		t.Add("the same with a GOMEMLIMIT of "+human.Size(e.Limit), human.Duration(e.Overlapped))
-	}
 	t.Add("memory per party", human.Size(e.Memory))
+	if e.Disk > 0 {
+		t.Add("free disk space per party, for prefetching", human.Size(e.Disk))
+	}
 	t.Add("memory per server", human.Size(e.Server))
 	t.Add("read from the log by a party, at most", human.Size(e.Read))
 	t.Add("written to the log by a party", human.Size(e.Log/int64(e.Parties)))

@@ -59,6 +59,10 @@ func TestExtrapolate(t *testing.T) {
 		t.Errorf("memory: %d and %d", e.Memory, e.Server)
 	}
 
+	if want := memory.Disk(3200, 11_250, 4256, 4096); e.Disk != want {
+		t.Errorf("disk: %d, want %d", e.Disk, want)
+	}
+
 	grown := o.extrapolate(measuredSamples(), math.Log(2)/math.Log(20))
 	near(t, "CPU with rows twice as dear", grown.CPU, 851+51)
 	near(t, "serial with rows twice as dear", grown.Serial, 2*sampleSerial)
@@ -70,26 +74,26 @@ func TestExtrapolate(t *testing.T) {
 
 func TestEstimateOfASession(t *testing.T) {
 	const data = sampleSerial + (51-sampleSerial)/10 // seconds of computation in the data phase
-	// Fraction of the download that does not overlap with the upload. A party reads 3,700 MB after
-	// the data phase.
+	// Fraction of the download that does not overlap with the upload. A party reads 3,800 MB.
 	const late = 1 - memory.Hidden
 	for name, c := range map[string]struct {
 		Options
-		overlapped float64
+		seconds float64
 	}{
-		"processors are the limit": {Options{}, data + 1.6 + 30 + 20 + 10 + 20 + late*3700/125},
-		"the line is":              {Options{Line: 8}, data + 200 + 3000 + 500 + 100 + 100 + late*3500},
-		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3900 + late*3500 + 21*8.388608},
-		"two workers":              {Options{Line: 1e6, Workers: 2}, data + 0.0016 + 60*(1-memory.Kept)/2 + 20 + late*0.0296},
-		"many workers":             {Options{Line: 1e6, Workers: 100}, data + 0.0016 + 60*memory.Kept + 20 + late*0.0296},
-		"workers outrun the line":  {Options{Workers: 100}, data + 1.6 + 24 + 4 + 10*memory.Kept + 20 + late*3700/125},
+		"processors are the limit": {Options{}, data + 0.8 + 30 + 20 + 10 + 20 + late*3800/125},
+		"the line is":              {Options{Line: 8}, data + 100 + 3000 + 500 + 100 + 100 + late*3600},
+		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3800 + late*3600 + 21*8.388608},
+		"two workers":              {Options{Line: 1e6, Workers: 2}, data + 0.0008 + 60*(1-memory.Kept)/2 + 20 + late*0.0304},
+		"many workers":             {Options{Line: 1e6, Workers: 100}, data + 0.0008 + 60*memory.Kept + 20 + late*0.0304},
+		"workers outrun the line":  {Options{Workers: 100}, data + 0.8 + 24 + 4 + 10*memory.Kept + 20 + late*3800/125},
 	} {
 		c.Banks, c.Accounts, c.Processors = 4, 12_800, 10
 		e := c.extrapolate(measuredSamples(), 0)
-		near(t, name, e.Overlapped, c.overlapped)
+		near(t, name, e.Session, c.seconds)
+		if e.Overlapped != e.Session || e.Limit != e.Memory {
+			t.Errorf("%s: %v seconds with a memory limit of %d", name, e.Overlapped, e.Limit)
+		}
 	}
-	e := (&Options{Banks: 4, Accounts: 25_600, Processors: 10}).extrapolate(measuredSamples(), 0)
-	near(t, "with the default memory", e.Session, e.Overlapped+(memory.Hidden-memory.ReadAhead/2500e6)*7400/125)
 }
 
 // An estimate includes the cost of one average key generation, however long the sampled key

@@ -39,14 +39,12 @@ func (w work) largestDownload(iterations int) float64 {
 // capped at [memory.Window] bytes per round trip.
 func (e *estimateReport) rate() float64 { return min(e.Line*1e6/8, memory.Window/e.RoundTrip) }
 
-// sessionSeconds estimates a session's duration if parties prefetch up to readAhead bytes per
-// round.
-func (e *estimateReport) sessionSeconds(w work, readAhead float64) float64 {
+// sessionSeconds estimates a session's duration if the parties have the disk space to prefetch.
+func (e *estimateReport) sessionSeconds(w work) float64 {
 	processors := float64(e.Processors)
 	rate := e.rate()
-	largest := w.largestDownload(e.Iterations)
-	early := min(memory.Hidden, readAhead/largest) // fraction of a download that overlaps other work
-	if largest < float64(e.Parties)*memory.LeastAhead {
+	early := memory.Hidden // fraction of a download that overlaps other work
+	if w.largestDownload(e.Iterations) < float64(e.Parties)*memory.LeastAhead {
 		early = 0
 	}
 	seconds := func(s stage, workers int) float64 {
@@ -70,7 +68,7 @@ func (e *estimateReport) sessionSeconds(w work, readAhead float64) float64 {
 	}
 	// These phases are not offloaded to workers.
 	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen])
-	return e.computeSeconds(data.cpu, e.Serial) + (data.up+data.down)/rate +
+	return e.computeSeconds(data.cpu, e.Serial) + (data.up+(1-early)*data.down)/rate +
 		(1+later)*seconds(encryption, e.Workers) + seconds(sums, e.Workers) + seconds(w[propagate.Packing], e.Workers) +
 		seconds(rest, 0) + rounds*memory.RoundTrips*e.RoundTrip
 }
