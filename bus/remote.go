@@ -23,6 +23,18 @@ func Window(log Log) (reads, writes int) {
 	return 0, 0
 }
 
+type speculativeKey struct{}
+
+// Speculative returns a context for reading records that the caller may never need. A [Remote] log
+// should try such a Get only once, and should not treat its failure as an outage. Otherwise a
+// record that cannot be read would hold up a caller that can do without it.
+func Speculative(ctx context.Context) context.Context {
+	return context.WithValue(ctx, speculativeKey{}, true)
+}
+
+// IsSpeculative reports whether ctx derives from [Speculative].
+func IsSpeculative(ctx context.Context) bool { return ctx.Value(speculativeKey{}) != nil }
+
 // GetEach fetches the record for every key and passes the results to the callback, in order and on
 // the caller's goroutine. The log's [Window] determines how many records are prefetched. If the
 // callback fails, GetEach discards the prefetched records and returns the error. If the keys

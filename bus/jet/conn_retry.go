@@ -80,6 +80,24 @@ func (l *Log) transfer(
 	return l.retry(ctx, w, tryTimeout, try, subjects...)
 }
 
+// transferOnce is like transfer, but makes a single attempt. A failure is not recorded as an outage
+// and causes no failover. Only a slow attempt shrinks w.
+func (l *Log) transferOnce(
+	ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string,
+) error {
+	release, err := w.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	size := 0
+	err = l.once(ctx, func(ctx context.Context) (err error) {
+		size, err = try(ctx)
+		return err
+	}, subjects...)
+	release(size, true)
+	return err
+}
+
 // retry is like transfer, but lets the caller set the timeout of the first attempt.
 func (l *Log) retry(
 	ctx context.Context, w *partWindow, timeout time.Duration, try func(context.Context) (int, error),

@@ -19,7 +19,8 @@ const (
 // errIgnored means that the subject holds a message that this module cannot have written.
 var errIgnored = errors.New("ignored a message of invalid size")
 
-// Get implements bus.Log. It also returns bus.ErrNone if the stored message has an invalid size.
+// Get implements bus.Log. It also returns bus.ErrNone if the stored message has an invalid size. It
+// makes a single attempt if ctx is [bus.Speculative].
 func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) {
 	if err := bus.CheckSubject(subject); err != nil {
 		return nil, err
@@ -36,10 +37,14 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 		data, err = l.read(ctx, at)
 		return len(data), err
 	}
-	err = l.transfer(ctx, w, try, l.directGet(at))
-	if errors.Is(err, bus.ErrNone) && !errors.Is(err, errIgnored) && l.needsQuorum(subject) {
-		if err = l.awaitQuorum(ctx); err == nil {
-			err = l.transfer(ctx, w, try, l.directGet(at))
+	if bus.IsSpeculative(ctx) {
+		err = l.transferOnce(ctx, w, try, l.directGet(at))
+	} else {
+		err = l.transfer(ctx, w, try, l.directGet(at))
+		if errors.Is(err, bus.ErrNone) && !errors.Is(err, errIgnored) && l.needsQuorum(subject) {
+			if err = l.awaitQuorum(ctx); err == nil {
+				err = l.transfer(ctx, w, try, l.directGet(at))
+			}
 		}
 	}
 	if err != nil {
@@ -53,8 +58,8 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 // errIgnored.
 //
 // The server's reply includes the message's stored headers, so a writer can hide its own message by
-// making it look like a status reply. This is harmless, because the writer could equally have
-// withheld the message.
+// making it look like a status reply. A status of 404 makes the record look missing, and any other
+// makes the servers look unavailable.
 func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
 	m, err := l.lastMessage(ctx, at)
 	if err != nil {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"riskprop/bus"
@@ -49,7 +48,7 @@ func (n *node) readAhead() {
 	if reads, _ := bus.Window(n.Log); reads == 0 || n.ReadAheadDir == "" || n.ahead != nil {
 		return
 	}
-	ctx, cancel := context.WithCancel(n.ctx)
+	ctx, cancel := context.WithCancel(bus.Speculative(n.ctx))
 	a := &aheadReader{n.Log, cancel, newSpool(n.ReadAheadDir), make(map[schema.Slot]*download)}
 	n.ahead = a
 	for _, m := range n.Machine.Round().Plan().Messages {
@@ -84,13 +83,12 @@ func (n *node) endReadAhead() {
 	}
 	if err := a.spool.close(); err != nil && !n.warnedSpool {
 		n.warnedSpool = true
-		n.Logger.Warn().Err(err).Str("folder", n.ReadAheadDir).
-			Msg("cannot prefetch to disk, so large rounds take longer: free some space in the folder")
+		n.Logger.Warn().Err(err).Str("folder", n.ReadAheadDir).Msg("cannot prefetch to disk, so large rounds take longer")
 	}
 }
 
-// poll stores d's parts as they appear on the log. It stops silently on an oversized part, a full
-// disk or a log error, leaving the remaining parts and any error report to the regular fetch.
+// poll stores d's parts as they appear on the log. It stops on an oversized part or a full disk,
+// leaving the remaining parts to the regular fetch.
 func (a *aheadReader) poll(ctx context.Context, d *download) {
 	defer close(d.done)
 	for lastFound := time.Now(); d.next.Part < d.end; {
@@ -128,11 +126,9 @@ func (a *aheadReader) storeParts(ctx context.Context, d *download, from, to sche
 	}
 	err = bus.GetEach(ctx, a.Log, slots, func(slot schema.Slot, data []byte, err error) error {
 		switch {
-		case errors.Is(err, bus.ErrNone):
+		case err != nil: // if the part is needed and the log still fails, the regular fetch reports it
 			found = false
 			return nil
-		case err != nil:
-			return err
 		case len(data) > schema.MaxRecord:
 			return bus.ErrInvalid
 		}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -351,6 +352,37 @@ func TestPartsReadAheadAreVerified(t *testing.T) {
 			t.Errorf("%d parts read ahead: %v", early, err)
 		}
 	})
+}
+
+// unsteadyLog answers the first read of a subject that ends in suffix with data and err.
+type unsteadyLog struct {
+	bus.Log
+	suffix string
+	data   []byte
+	err    error
+	failed *atomic.Bool
+}
+
+func (l unsteadyLog) Get(ctx context.Context, subject string) ([]byte, error) {
+	if strings.HasSuffix(subject, l.suffix) && !l.failed.Swap(true) {
+		return l.data, l.err
+	}
+	return l.Log.Get(ctx, subject)
+}
+
+// A failed or wrong read ahead is repeated, and ends neither the read-ahead nor the session.
+func TestReadAheadSurvivesABadRead(t *testing.T) {
+	round := timedTransfer{perPart: 10 * time.Second, bobTakes: 105 * time.Second} // alice's head comes last
+	for _, bad := range []unsteadyLog{{err: errors.New("timeout")}, {data: []byte("since rolled back")}} {
+		synctest.Test(t, func(t *testing.T) {
+			early, _, err := readAhead(t, round, func(log bus.Log) bus.Log {
+				return unsteadyLog{log, ".alice.3", bad.data, bad.err, new(atomic.Bool)}
+			})
+			if early != 10 || err != nil {
+				t.Errorf("after %q and %v: %d parts read ahead: %v", bad.data, bad.err, early, err)
+			}
+		})
+	}
 }
 
 // The grace period is extended, up to the deadline, for a member that keeps writing parts.

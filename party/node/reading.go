@@ -157,6 +157,12 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 		default:
 			event, err = n.applyPart(slot, data)
 		}
+		if errors.Is(err, schema.ErrUntrusted) && n.ahead != nil { // a copy that was read ahead may be outdated
+			if data, err = n.get(slot); err != nil {
+				return readError(slot, err)
+			}
+			event, err = n.applyPart(slot, data)
+		}
 		if errors.Is(err, schema.ErrUntrusted) {
 			err = fmt.Errorf("%w: %s of %s has other bytes: %w", party.ErrMissing, slot.Subject(), slot.From, err)
 		}

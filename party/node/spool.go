@@ -26,7 +26,7 @@ const (
 var freeSpace, createFile = disk.Free, createUnnamed
 
 // errNoSpace indicates that a spool cannot grow, or has been discarded, for lack of disk space.
-var errNoSpace = errors.New("too little free disk space")
+var errNoSpace = errors.New("too little free disk space: riskprop check estimates how much is needed")
 
 // spool caches parts in an unnamed file, which it creates for the first part. It is safe for
 // concurrent use.
@@ -45,8 +45,8 @@ type spool struct {
 	err    error // why no more parts are stored; nil until then
 }
 
-// extent locates a part in the file. Its checksum tells damage on this disk from a wrong record on
-// the log, which would end the session.
+// extent locates a part in the file. Its checksum lets a damaged part count as not stored, so that
+// it is downloaded together with the other missing parts.
 type extent struct {
 	offset   int64
 	size     int
