@@ -259,9 +259,9 @@ func finishSquare() {
 // time, by adding multiples of m. It then propagates the carries.
 func reductionKernel() {
 	begin("reduceIFMA", "func(z []uint64, t []uint64, m []uint64, k0 *[8]uint64)",
-		"reduceIFMA sets z to t/R mod m, below 2m. z and m have n digits, where n is a positive multiple",
-		"of 10. t has 2n columns, whose value is below R·m. Its lower half becomes the quotient q with",
-		"t + q·m = z·R, and its upper half is overwritten. It must not overlap the others.")
+		"reduceIFMA sets z to t/R mod m, below t/R + m, which must not exceed R. z and m have n digits,",
+		"where n is a positive multiple of 10. t has 2n columns. Its lower half becomes the quotient q",
+		"with t + q·m = z·R, and its upper half is overwritten. It must not overlap the others.")
 	tEnd := R8
 	t := loadBase("t", RDI)
 	m := loadBase("m", RBX)

@@ -19,8 +19,8 @@ func Square(t, x []uint64) {
 	square(t, x)
 }
 
-// Reduce performs a Montgomery reduction: it sets z to t/R mod m, with z < 2m. The value of t must
-// be below R·m. The quotient q, for which t + q·m = z·R, is stored in the lower half of t, and the
+// Reduce performs a Montgomery reduction: it sets z to t/R mod m, with z < t/R + m, which must not
+// exceed R. The quotient q, for which t + q·m = z·R, is stored in the lower half of t, and the
 // upper half is overwritten.
 func Reduce(z, t, m []uint64, k0 *[Lanes]uint64) { reduce(z, t, m, k0) }
 

@@ -16,9 +16,9 @@ func mulIFMA(t []uint64, x []uint64, y []uint64)
 //go:noescape
 func sqrIFMA(t []uint64, x []uint64)
 
-// reduceIFMA sets z to t/R mod m, below 2m. z and m have n digits, where n is a positive multiple
-// of 10. t has 2n columns, whose value is below R·m. Its lower half becomes the quotient q with
-// t + q·m = z·R, and its upper half is overwritten. It must not overlap the others.
+// reduceIFMA sets z to t/R mod m, below t/R + m, which must not exceed R. z and m have n digits,
+// where n is a positive multiple of 10. t has 2n columns. Its lower half becomes the quotient q
+// with t + q·m = z·R, and its upper half is overwritten. It must not overlap the others.
 //
 //go:noescape
 func reduceIFMA(z []uint64, t []uint64, m []uint64, k0 *[8]uint64)
