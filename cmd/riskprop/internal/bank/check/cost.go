@@ -108,7 +108,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		Guessed: guessed,
 		KeyRead: cost.KeyRead(key),
 		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
-		Disk:    cost.Disk(f.Accounts, shared, f.received/max(1, f.Periods), keyBits),
+		Disk:    cost.Disk(banks-1, f.Accounts, shared, f.received/max(1, f.Periods), keyBits),
 		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
 	}
 	if t.OwnKey() {

@@ -58,15 +58,17 @@ func Party(accounts, edges, sent, received, keyBits int) int64 {
 }
 
 // Disk estimates the free disk space with which a party can prefetch a whole round of scores or
-// tags, or returns 0 if the rounds are too small to be prefetched. shared is the number of edges
-// with other members, and the other arguments are as for [Party].
-func Disk(accounts, shared, received, keyBits int) int64 {
-	const tags = 64 // bytes per shared edge: the party's own tag and its peer's
-	round := max(int64(accounts+received)*int64(keyBits/4), tags*int64(shared))
-	if round < LeastAhead {
+// tags, or returns 0 if its messages are too short to be prefetched. shared is the number of edges
+// with the party's peers, and the other arguments are as for [Party].
+func Disk(peers, accounts, shared, received, keyBits int) int64 {
+	const tag = 32
+	ciphertext, tags := int64(keyBits/4), tag*int64(shared)
+	if longest := max(ciphertext*int64(max(accounts, received/peers)), tags); longest < LeastAhead {
 		return 0
 	}
-	return reserve + 2*round // prefetching takes at most half of the space above the reserve
+	// The party also reads back its own messages, and takes at most half of the space above the
+	// reserve.
+	return reserve + 2*max(ciphertext*int64(accounts+received), 2*tags)
 }
 
 // Month estimates the peak memory of the monthly command outside the protocol rounds. Its constants

@@ -193,7 +193,7 @@ func (o *Options) partySpace() (peak, disk int64) {
 	scores := int(pays * float64(o.Accounts-accounts))
 	shared := edges - o.Transactions/(o.Banks*o.Banks)
 	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits)),
-		memory.Disk(accounts, shared, scores, int(o.KeyBits))
+		memory.Disk(o.Banks-1, accounts, shared, scores, int(o.KeyBits))
 }
 
 // phase returns the cost of a phase.

@@ -59,8 +59,10 @@ func TestExtrapolate(t *testing.T) {
 		t.Errorf("memory: %d and %d", e.Memory, e.Server)
 	}
 
-	if want := memory.Disk(3200, 11_250, 4256, 4096); e.Disk != want {
-		t.Errorf("disk: %d, want %d", e.Disk, want)
+	// No message has 8 MB here. Ten times the accounts give rounds of 32,000 + 42,567 ciphertexts.
+	larger := &Options{Banks: 4, Accounts: 128_000, Transactions: 300_000, KeyBits: 4096}
+	if _, disk := larger.partySpace(); e.Disk != 0 || disk != 512<<20+2*74_567*1024 {
+		t.Errorf("disk: %d, and %d for the larger session", e.Disk, disk)
 	}
 
 	grown := o.extrapolate(measuredSamples(), math.Log(2)/math.Log(20))
