@@ -83,7 +83,7 @@ func (n *node) endReadAhead() {
 	}
 	if err := a.spool.close(); err != nil && !n.warnedSpool {
 		n.warnedSpool = true
-		n.Logger.Warn().Err(err).Str("folder", n.ReadAheadDir).Msg("cannot prefetch to disk, so large rounds take longer")
+		n.Logger.Warn().Msgf("cannot prefetch to disk, so large rounds take longer: %v", err)
 	}
 }
 

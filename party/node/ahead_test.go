@@ -133,7 +133,11 @@ func TestNoReadAheadWithoutAFolder(t *testing.T) {
 		configs, log := readAheadNodes(t, timedTransfer{perPart: time.Second, bobTakes: time.Minute}, unwrapped)
 		configs[1].ReadAheadDir = ""
 		early := -1
-		time.AfterFunc(time.Minute-time.Second, func() { early = log.reads.count() })
+		configs[1].Observe = func(e node.Event) {
+			if e.Kind == node.Sent {
+				early = log.reads.count()
+			}
+		}
 		if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil || early != 0 || len(disk.Files()) > 0 {
 			t.Errorf("%d parts read ahead, %d files: %v", early, len(disk.Files()), errs)
 		}
@@ -184,15 +188,14 @@ func TestReadsAheadAfterTheHead(t *testing.T) {
 	})
 }
 
-// The file is only a cache: whatever happens to it, bob downloads the affected parts again and
-// finishes the round.
+// The file is only a cache: whatever happens to it, bob downloads the affected parts again,
+// finishes the round, and warns once.
 func TestSurvivesAFaultyDisk(t *testing.T) {
 	// alice has written ten parts by the time of the fault, and bob has stored them.
 	const faultAt = 105 * time.Second
 	for name, c := range map[string]struct {
 		fault func(*node.SimulatedDisk, *os.File) error
 		again int // number of parts that bob downloads twice
-		warns bool
 	}{
 		"flipped bit": {again: 1, fault: func(_ *node.SimulatedDisk, f *os.File) error {
 			b := make([]byte, 1)
@@ -200,10 +203,9 @@ func TestSurvivesAFaultyDisk(t *testing.T) {
 			_, err := f.WriteAt([]byte{b[0] ^ 1}, 1<<20)
 			return errors.Join(failure, err)
 		}},
-		"truncated": {again: 10, fault: func(_ *node.SimulatedDisk, f *os.File) error { return f.Truncate(0) }},
-		"I/O errors": {again: 11, warns: true,
-			fault: func(_ *node.SimulatedDisk, f *os.File) error { return f.Close() }},
-		"filled by others": {again: 11, warns: true, fault: func(d *node.SimulatedDisk, _ *os.File) error {
+		"truncated":  {again: 10, fault: func(_ *node.SimulatedDisk, f *os.File) error { return f.Truncate(0) }},
+		"I/O errors": {again: 11, fault: func(_ *node.SimulatedDisk, f *os.File) error { return f.Close() }},
+		"filled by others": {again: 11, fault: func(d *node.SimulatedDisk, _ *os.File) error {
 			d.Use(d.Free())
 			return nil
 		}},
@@ -219,8 +221,8 @@ func TestSurvivesAFaultyDisk(t *testing.T) {
 			var warnings bytes.Buffer
 			configs[1].Logger = zerolog.New(&warnings).Level(zerolog.WarnLevel)
 			_, errs := runAll(t.Context(), configs)
-			again, warns := log.reads.count()-longMessage, warnings.Len() > 0
-			if errors.Join(errs...) != nil || again != c.again || warns != c.warns {
+			again := log.reads.count() - longMessage
+			if errors.Join(errs...) != nil || again != c.again || strings.Count(warnings.String(), "\n") != 1 {
 				t.Errorf("%s: %d parts read again, warnings %q: %v", name, again, &warnings, errs)
 			}
 		})

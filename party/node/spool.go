@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -24,9 +25,6 @@ const (
 
 // Tests replace these functions to simulate a small or faulty disk.
 var freeSpace, createFile = disk.Free, createUnnamed
-
-// errNoSpace indicates that a spool cannot grow, or has been discarded, for lack of disk space.
-var errNoSpace = errors.New("too little free disk space: riskprop check estimates how much is needed")
 
 // spool caches parts in an unnamed file, which it creates for the first part. It is safe for
 // concurrent use.
@@ -90,7 +88,7 @@ func (s *spool) has(slot schema.Slot) bool {
 }
 
 // take returns the record in slot and evicts it. It returns nil if the record is not stored, cannot
-// be read or is damaged.
+// be read or is damaged. In the last two cases, the spool stores nothing more.
 func (s *spool) take(slot schema.Slot) []byte {
 	s.mu.Lock()
 	file := s.file
@@ -101,10 +99,13 @@ func (s *spool) take(slot schema.Slot) []byte {
 		return nil
 	}
 	record := make([]byte, at.size)
-	if _, err := file.ReadAt(record, at.offset); err != nil || maphash.Bytes(s.seed, record) != at.checksum {
-		return nil
+	if _, err := file.ReadAt(record, at.offset); err == nil && maphash.Bytes(s.seed, record) == at.checksum {
+		return record
 	}
-	return record
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.err = cmp.Or(s.err, fmt.Errorf("a part stored in %s is damaged: check the disk", s.dir))
+	return nil
 }
 
 // close frees the spool's disk space. It returns the error that kept parts from being stored, if
@@ -120,7 +121,8 @@ func (s *spool) close() error {
 func (s *spool) checkFree(needed int64) error {
 	free, err := freeSpace(s.dir)
 	if err == nil && free < diskReserve+needed {
-		return errNoSpace
+		return fmt.Errorf("%s has only %d MiB free: allow %d MiB plus twice the size of a round",
+			s.dir, free>>20, diskReserve>>20)
 	}
 	return err
 }

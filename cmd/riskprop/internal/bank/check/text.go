@@ -50,7 +50,7 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 	}
 	u.Say("Key generation accounts for %s of the data read, on average.", human.Size(int64(f.Cost.KeyRead)))
 	if f.Cost.Disk > 0 {
-		u.Say("To download while it uploads, the party needs %s of free disk space in its state folder.",
+		u.Say("Allow %s of free disk space in the state folder for prefetching. With less, a run takes longer.",
 			human.Size(f.Cost.Disk))
 	}
 	if f.Cost.Guessed {
