@@ -83,7 +83,7 @@ func (n *node) endReadAhead() {
 	}
 	if err := a.spool.close(); err != nil && !n.warnedSpool {
 		n.warnedSpool = true
-		n.Logger.Warn().Msgf("cannot prefetch to disk, so large rounds take longer: %v", err)
+		n.Logger.Warn().Msgf("cannot prefetch to disk, so a large round took longer: %v", err)
 	}
 }
 

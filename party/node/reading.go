@@ -145,30 +145,33 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 			n.withheldMissing = true
 			return nil
 		}
-		if errors.Is(err, bus.ErrNone) {
-			data, err = n.get(slot)
-		}
-		var event schema.Event
-		switch {
-		case errors.Is(err, bus.ErrNone):
-			err = fmt.Errorf("%w: %s of %s is not there", party.ErrMissing, slot.Subject(), slot.From)
-		case err != nil:
-			return readError(slot, err)
-		default:
-			event, err = n.applyPart(slot, data)
-		}
-		if errors.Is(err, schema.ErrUntrusted) && n.ahead != nil { // a copy that was read ahead may be outdated
-			if data, err = n.get(slot); err != nil {
-				return readError(slot, err)
-			}
-			event, err = n.applyPart(slot, data)
-		}
-		if errors.Is(err, schema.ErrUntrusted) {
-			err = fmt.Errorf("%w: %s of %s has other bytes: %w", party.ErrMissing, slot.Subject(), slot.From, err)
-		}
-		n.reportApplied(bus.Record{Subject: slot.Subject(), Data: data}, event, err)
-		return n.handleError(err)
+		return n.applyFetched(slot, data, err, n.ahead != nil) // the log may have changed since a read ahead
 	})
+}
+
+// applyFetched handles data and err, the result of reading a part that the round needs. It reads
+// the part again if it was missing, or if it differs from the head and mayBeOutdated is set.
+func (n *node) applyFetched(slot schema.Slot, data []byte, err error, mayBeOutdated bool) error {
+	if errors.Is(err, bus.ErrNone) {
+		data, err = n.get(slot)
+	}
+	var event schema.Event
+	switch {
+	case errors.Is(err, bus.ErrNone):
+		err = fmt.Errorf("%w: %s of %s is not there", party.ErrMissing, slot.Subject(), slot.From)
+	case err != nil:
+		return readError(slot, err)
+	default:
+		event, err = n.applyPart(slot, data)
+	}
+	if errors.Is(err, schema.ErrUntrusted) {
+		if mayBeOutdated {
+			return n.applyFetched(slot, nil, bus.ErrNone, false)
+		}
+		err = fmt.Errorf("%w: %s of %s has other bytes: %w", party.ErrMissing, slot.Subject(), slot.From, err)
+	}
+	n.reportApplied(bus.Record{Subject: slot.Subject(), Data: data}, event, err)
+	return n.handleError(err)
 }
 
 // Replicas may lag, so the node does not warn about a missing part until replicaLag has elapsed and

@@ -99,12 +99,14 @@ func (s *spool) take(slot schema.Slot) []byte {
 		return nil
 	}
 	record := make([]byte, at.size)
-	if _, err := file.ReadAt(record, at.offset); err == nil && maphash.Bytes(s.seed, record) == at.checksum {
+	_, err := file.ReadAt(record, at.offset)
+	if err == nil && maphash.Bytes(s.seed, record) == at.checksum {
 		return record
 	}
+	err = cmp.Or(err, errors.New("wrong checksum"))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.err = cmp.Or(s.err, fmt.Errorf("a part stored in %s is damaged: check the disk", s.dir))
+	s.err = cmp.Or(s.err, fmt.Errorf("a part stored in %s is damaged (%w): check the disk", s.dir, err))
 	return nil
 }
 
@@ -121,8 +123,7 @@ func (s *spool) close() error {
 func (s *spool) checkFree(needed int64) error {
 	free, err := freeSpace(s.dir)
 	if err == nil && free < diskReserve+needed {
-		return fmt.Errorf("%s has only %d MiB free: allow %d MiB plus twice the size of a round",
-			s.dir, free>>20, diskReserve>>20)
+		return fmt.Errorf("%s has only %d MiB free: run riskprop check to see how much it needs", s.dir, free>>20)
 	}
 	return err
 }
