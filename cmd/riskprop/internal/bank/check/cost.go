@@ -108,7 +108,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		Guessed: guessed,
 		KeyRead: cost.KeyRead(key),
 		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
-		Disk:    cost.Disk(banks-1, f.Accounts, shared, f.received/max(1, f.Periods), keyBits),
+		Disk:    cost.Disk(f.scoreMessages(), shared, keyBits),
 		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
 	}
 	if t.OwnKey() {
@@ -118,6 +118,18 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		c.CPU += float64(c.Key)*cost.KeySeconds + float64(c.Comparison)*cost.ComparisonSeconds
 	}
 	return c
+}
+
+// scoreMessages returns the number of scores in each message that the bank reads in an average
+// round, starting with its message to itself.
+func (f *facts) scoreMessages() []int {
+	counts := []int{f.Accounts}
+	for bank, count := range f.sources {
+		if bank != f.Bank {
+			counts = append(counts, count/max(1, f.Periods))
+		}
+	}
+	return counts
 }
 
 // warnings returns a warning if key generation and comparison together may write more than the

@@ -245,6 +245,28 @@ func TestMemoryOfASmallBankWithAHub(t *testing.T) {
 	}
 }
 
+// A party prefetches if any one message has more than 15 parts, of 1,023 ciphertexts each.
+func TestDiskSpaceFollowsTheLongestMessage(t *testing.T) {
+	m, err := config.Parameters{}.Propagate(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		own, bob, charlie int
+		prefetches        bool
+	}{{15_000, 15_000, 15_000, false}, {15_500, 0, 0, true}, {200, 15_500, 0, true}} {
+		f := &facts{Bank: "alice", Accounts: c.own, received: c.bob + c.charlie,
+			sources: map[string]int{"alice": c.own, "bob": c.bob, "charlie": c.charlie}}
+		want := int64(0)
+		if c.prefetches {
+			want = 512<<20 + 2*512*int64(c.own+c.bob+c.charlie)
+		}
+		if got := f.cost(terms{PropagateManifest: m, members: exampledata.BankNames(3)}, 2048).Disk; got != want {
+			t.Errorf("%+v: %d bytes, want %d", c, got, want)
+		}
+	}
+}
+
 func TestAssumedAccounts(t *testing.T) {
 	sources := map[string]int{"a": 300, "b": 50, "c": 150}
 	for name, c := range map[string]struct {

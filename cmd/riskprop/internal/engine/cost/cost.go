@@ -24,7 +24,7 @@ const (
 // Parameters of message transfer in bus/jet and party/node.
 const (
 	Window     = 16 * 512 << 10 // maximum bytes in flight in each direction
-	LeastAhead = 16 * 512 << 10 // minimum message size for prefetching
+	LeastAhead = 15 * 512 << 10 // minimum message size for prefetching
 	reserve    = 512 << 20      // disk space that prefetching leaves free
 	// Hidden is the maximum fraction of a download that overlaps with the upload. It is 2 - 2/x,
 	// where x is the read-ahead speedup ("x-ahead") reported by BenchmarkLink in package node.
@@ -58,17 +58,22 @@ func Party(accounts, edges, sent, received, keyBits int) int64 {
 }
 
 // Disk estimates the free disk space with which a party can prefetch a whole round of scores or
-// tags, or returns 0 if its messages are too short to be prefetched. shared is the number of edges
-// with the party's peers, and the other arguments are as for [Party].
-func Disk(peers, accounts, shared, received, keyBits int) int64 {
+// tags, or returns 0 if its messages are too short to be prefetched. scores holds the number of
+// scores in each message that it reads in a round, including its own. shared is the number of edges
+// with other members.
+func Disk(scores []int, shared, keyBits int) int64 {
 	const tag = 32
-	ciphertext, tags := int64(keyBits/4), tag*int64(shared)
-	if longest := max(ciphertext*int64(max(accounts, received/peers)), tags); longest < LeastAhead {
+	tags := tag * int64(shared) // size of the party's own tags, and of all its peers' together
+	longest, round := tags, int64(0)
+	for _, count := range scores {
+		size := int64(count) * int64(keyBits/4)
+		longest = max(longest, size)
+		round += size
+	}
+	if longest < LeastAhead {
 		return 0
 	}
-	// The party also reads back its own messages, and takes at most half of the space above the
-	// reserve.
-	return reserve + 2*max(ciphertext*int64(accounts+received), 2*tags)
+	return reserve + 2*max(round, 2*tags) // prefetching takes at most half of the space above the reserve
 }
 
 // Month estimates the peak memory of the monthly command outside the protocol rounds. Its constants

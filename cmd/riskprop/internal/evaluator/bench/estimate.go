@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -192,8 +193,8 @@ func (o *Options) partySpace() (peak, disk int64) {
 	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
 	scores := int(pays * float64(o.Accounts-accounts))
 	shared := edges - o.Transactions/(o.Banks*o.Banks)
-	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits)),
-		memory.Disk(o.Banks-1, accounts, shared, scores, int(o.KeyBits))
+	messages := append(slices.Repeat([]int{scores / (o.Banks - 1)}, o.Banks-1), accounts)
+	return memory.Party(accounts, edges, scores, scores, int(o.KeyBits)), memory.Disk(messages, shared, int(o.KeyBits))
 }
 
 // phase returns the cost of a phase.
