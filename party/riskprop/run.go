@@ -1,7 +1,6 @@
 package riskprop
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -329,7 +328,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	c := node.Config{
 		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger, Observe: guarded.gate.observe,
 		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace, Now: r.logTime,
-		ReadAheadDir: cmp.Or(r.Config.State, "."),
+		ReadAheadDir: filepath.Dir(r.watermarkFile().Path),
 	}
 	if r.log != nil {
 		c.Connected, c.Current = r.log.Connected, r.log.Current
