@@ -202,17 +202,9 @@ func BenchmarkComparison(b *testing.B) {
 // BenchmarkArithmetic measures the CPU time of all parties on a dense network with a 2048-bit key.
 func BenchmarkArithmetic(b *testing.B) {
 	measure := func(binary string) float64 {
-		var report struct {
-			Propagations []struct {
-				CPU float64 `json:"all_cpu_seconds"`
-			}
-		}
 		out := output(b, "", binary, "bench", "--accounts", "20000", "--transactions", "340000", "--iterations", "3",
 			"--only", "propagate", "--json")
-		if err := json.Unmarshal(out, &report); err != nil {
-			b.Fatal(err)
-		}
-		return report.Propagations[0].CPU
+		return parseSessionCost(b, out).CPU
 	}
 	before, now, all := buildProfiled(b, *baseline), buildProfiled(b, ""), make(figures)
 	for b.Loop() {

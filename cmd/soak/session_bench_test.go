@@ -19,6 +19,15 @@ type sessionCost struct {
 	Peaks []float64 `json:"peak_bytes"`
 }
 
+// parseSessionCost returns the first propagation in the output of "riskprop bench --json".
+func parseSessionCost(b *testing.B, output []byte) sessionCost {
+	var report struct{ Propagations []sessionCost }
+	if err := json.Unmarshal(output, &report); err != nil {
+		b.Fatal(err)
+	}
+	return report.Propagations[0]
+}
+
 // startSession starts measuring the session that a consortium runs, with three payments for each
 // account. command is the binary, optionally preceded by a wrapper. The returned function waits for
 // the result.
@@ -35,11 +44,7 @@ func startSession(b *testing.B, command ...string) (wait func() sessionCost) {
 		if err := cmd.Wait(); err != nil {
 			b.Fatalf("%v: %v\n%s", command, err, &stderr)
 		}
-		var report struct{ Propagations []sessionCost }
-		if err := json.Unmarshal(stdout.Bytes(), &report); err != nil {
-			b.Fatal(err)
-		}
-		return report.Propagations[0]
+		return parseSessionCost(b, stdout.Bytes())
 	}
 }
 

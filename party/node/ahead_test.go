@@ -387,24 +387,12 @@ func TestReadAheadSurvivesABadRead(t *testing.T) {
 	}
 }
 
-// lossyLog has no record under subjects that end in suffix.
-type lossyLog struct {
-	bus.Log
-	suffix string
-}
-
-func (l lossyLog) Get(ctx context.Context, subject string) ([]byte, error) {
-	if strings.HasSuffix(subject, l.suffix) {
-		return nil, bus.ErrNone
-	}
-	return l.Log.Get(ctx, subject)
-}
-
 // If the log has lost a part of which bob has an outdated copy, the part is missing like any other.
 func TestOutdatedCopyOfALostPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, err := readAhead(t, timedTransfer{perPart: 10 * time.Second}, func(log bus.Log) bus.Log {
-			return unsteadyLog{lossyLog{log, ".alice.3"}, ".alice.3", []byte("outdated"), nil, new(atomic.Bool)}
+			lost := schema.Slot{Session: "s", Proto: schema.Keygen, To: "bob", From: "alice", Part: 3}.Subject()
+			return unsteadyLog{&missingRecordLog{log, lost}, lost, []byte("outdated"), nil, new(atomic.Bool)}
 		})
 		if !errors.Is(err, party.ErrMissing) || party.Culprit(err) != "" {
 			t.Error(err)
