@@ -62,7 +62,7 @@ func (r *reader) replayCached(stored bus.Record) error {
 		return nil
 	}
 	for _, record := range r.cached {
-		r.own.seen = r.own.seen || record.Subject == r.own.subject
+		r.own.observe(record)
 		if err := r.deliver(record); err != nil {
 			return err
 		}
@@ -87,8 +87,8 @@ func (r *reader) cacheInTransit(ctx context.Context) {
 	for more := r.synced && r.last+1 < r.end; more; {
 		r.log.barrier(ctx)
 		before := len(r.log.cache.prefix())
-		for r.hasPending() {
-			m, err := r.sub.NextMsgWithContext(ctx)
+		for r.sub.hasPending() {
+			m, err := r.sub.next(ctx)
 			if err != nil || r.log.reconnects() != r.connection {
 				return
 			}

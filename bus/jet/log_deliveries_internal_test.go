@@ -202,7 +202,7 @@ func TestOwnHeadIsRefreshedAfterFailover(t *testing.T) {
 	}
 	r := newReceiver(t, nc)
 	r.log, r.begun = log, time.Now()
-	if r.sub, err = nc.SubscribeSync(Deliveries("RISK", "a")); err != nil {
+	if r.sub, err = r.log.subscribeDeliveries(); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // sync twice, as if the first server had delivered nothing
@@ -262,5 +262,47 @@ func TestInvalidResetIsRetried(t *testing.T) {
 	failures.Store(1000)
 	if _, err := log.moveConsumer(t.Context(), 1); !errors.Is(err, jetstream.ErrConsumerInvalidReset) {
 		t.Errorf("got %v, want an invalid reset", err)
+	}
+}
+
+// A busy reader does not queue without limit what the party's other processes have the server send.
+func TestDeliveriesAreLimitedInBytes(t *testing.T) {
+	t.Parallel()
+	nc := ConnectBare(t)
+	log := &Log{nc: nc, cfg: Config{Stream: "RISK", Party: "a"}}
+	d, err := log.subscribeDeliveries()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const most = nats.DefaultSubPendingBytesLimit/bus.MaxHead + 1
+	head := make([]byte, bus.MaxHead)
+	for range 2 * most {
+		if err := errors.Join(nc.Publish(Deliveries("RISK", "a"), head), nc.Flush()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := len(d.messages); n == 0 || n > most {
+		t.Errorf("%d heads are queued, want 1 to %d", n, most)
+	}
+}
+
+// Get reads a record whose reply never arrives as long as it carries the stored headers.
+func TestGetRetriesWithoutHeaders(t *testing.T) {
+	t.Parallel()
+	nc := ConnectBare(t)
+	_, err := nc.Subscribe(DefaultAPIPrefix+".DIRECT.GET.>", func(m *nats.Msg) {
+		if len(m.Data) > 0 {
+			_ = m.Respond([]byte("x")) // Get fails if this does
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	log, err := New(t.Context(), nc, Config{Stream: "RISK", Party: "a"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if data, err := log.Get(t.Context(), "risk.s.p.0.a.b.0"); err != nil || string(data) != "x" {
+		t.Errorf("Get = %q, %v", data, err)
 	}
 }

@@ -6,14 +6,16 @@ import (
 	"fmt"
 
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 
 	"riskprop/bus"
 )
 
 // When a direct get returns no message, the server gives the reason in a status header.
 const (
-	statusHeader   = "Status"
-	statusNotFound = "404"
+	statusHeader     = "Status"
+	statusNotFound   = "404"
+	statusBadRequest = "408"
 )
 
 // errIgnored means that the subject holds a message that this module cannot have written.
@@ -33,8 +35,16 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 	if bus.Match(bus.Heads, subject) {
 		w = nil
 	}
+	bare := false
 	try := func(ctx context.Context) (size int, err error) {
-		data, err = l.read(ctx, at)
+		if !bare {
+			data, err = l.read(ctx, at)
+		} else if data, err = l.lastData(ctx, at); err == nil {
+			err = checkSize(at, data)
+		}
+		// Stored headers can also keep a server from forwarding the reply, so every second attempt
+		// omits them.
+		bare = !bare && err != nil && !errors.Is(err, bus.ErrNone)
 		return len(data), err
 	}
 	if bus.IsSpeculative(ctx) {
@@ -56,33 +66,67 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 // read makes one attempt to fetch a record's data. If there is no record, the error wraps
 // bus.ErrNone. If the stored message has an invalid size, the error wraps both bus.ErrNone and
 // errIgnored.
-//
-// The server's reply includes the message's stored headers, so a writer can hide its own message by
-// making it look like a status reply. A status of 404 makes the record look missing, and any other
-// makes the servers look unavailable.
 func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
 	m, err := l.lastMessage(ctx, at)
 	if err != nil {
 		return nil, err
 	}
-	if !bus.ReadableSize(at.record, len(m.Data)) {
-		return nil, fmt.Errorf("%w: %w", bus.ErrNone, errIgnored)
-	}
-	return m.Data, nil
+	return m.Data, checkSize(at, m.Data)
 }
 
-// lastMessage fetches the last message that matches at.subject, which may contain wildcards, with a
-// single direct get.
+func checkSize(at place, data []byte) error {
+	if !bus.ReadableSize(at.record, len(data)) {
+		return fmt.Errorf("%w: %w", bus.ErrNone, errIgnored)
+	}
+	return nil
+}
+
+// lastMessage fetches the last message that matches at.subject, which may contain wildcards.
+//
+// The server's reply includes the message's stored headers, so an empty message can look exactly
+// like a status reply. A false 404 only hides the writer's own message. Any other status would make
+// the caller retry forever, so lastMessage checks whether the stored message is empty.
 func (l *Log) lastMessage(ctx context.Context, at place) (*nats.Msg, error) {
 	m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil)
+	if err == nil {
+		err = statusError(m)
+	}
+	if errors.Is(err, errAgain) || errors.Is(err, nats.ErrNoResponders) {
+		if data, err := l.lastData(ctx, at); err == nil && len(data) == 0 {
+			return new(nats.Msg), nil
+		}
+	}
+	return m, err
+}
+
+// lastData fetches the data of the last message that matches at.subject. The reply has none of the
+// stored headers, so any status in it is the server's.
+func (l *Log) lastData(ctx context.Context, at place) ([]byte, error) {
+	m, err := l.nc.RequestWithContext(ctx, l.directGet(at), []byte(`{"no_hdr":true}`))
 	if err != nil {
 		return nil, err
 	}
-	switch status := m.Header.Get(statusHeader); {
-	case len(m.Data) == 0 && status == statusNotFound:
-		return nil, bus.ErrNone
-	case len(m.Data) == 0 && status != "":
-		return nil, fmt.Errorf("%w: direct get has status %s", errAgain, status)
+	if m.Header.Get(statusHeader) != statusBadRequest || l.cfg.APIPrefix != DefaultAPIPrefix {
+		return m.Data, statusError(m)
 	}
-	return m, nil
+	// Servers before 2.12 refuse no_hdr. They work only with a shared account, in which every party
+	// may ask the stream's leader instead.
+	var answer struct{ Message bus.Record }
+	err = l.call(ctx, "STREAM.MSG.GET."+at.stream, messageQuery{LastOf: at.subject}, &answer)
+	if apiError(err).ErrorCode == jetstream.JSErrCodeMessageNotFound {
+		err = bus.ErrNone
+	}
+	return answer.Message.Data, err
+}
+
+// statusError converts m, the reply to a direct get, to an error if it looks like a status reply.
+func statusError(m *nats.Msg) error {
+	switch status := m.Header.Get(statusHeader); {
+	case len(m.Data) > 0 || status == "":
+		return nil
+	case status == statusNotFound:
+		return bus.ErrNone
+	default:
+		return fmt.Errorf("%w: direct get has status %s", errAgain, status)
+	}
 }

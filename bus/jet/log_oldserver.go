@@ -91,8 +91,8 @@ func hasQuorum(info *jetstream.StreamInfo) bool {
 func (r *reader) pollAsParty(ctx context.Context) (err error) {
 	l := r.log
 	r.unsubscribe()
-	if r.sub, err = l.nc.SubscribeSync(Deliveries(l.cfg.Stream, l.cfg.Party)); err != nil {
-		return translate(err)
+	if r.sub, err = l.subscribeDeliveries(); err != nil {
+		return err
 	}
 	defer l.idleOn.Store(0)
 	r.verified = false
@@ -140,7 +140,7 @@ func (r *reader) pollOnce(ctx context.Context) error {
 	if r.last < r.end { // the leader has changed since findEnd, and the new one has fewer messages
 		r.resetBackoff.pause(ctx)
 	}
-	return r.reportEnd()
+	return r.reportEnd(ctx)
 }
 
 // findEnd asks the server for the common stream's last sequence number and stores it in r.end. It
@@ -175,7 +175,7 @@ func (r *reader) awaitDelivery(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, heartbeat)
 	defer cancel()
 	for {
-		m, err := r.sub.NextMsgWithContext(ctx)
+		m, err := r.sub.next(ctx)
 		if err != nil { // if the connection was lost, the next request reports it
 			return
 		}

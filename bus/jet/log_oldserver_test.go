@@ -287,3 +287,32 @@ func TestOldServerPartition(t *testing.T) {
 		return string(data) == "x"
 	})
 }
+
+// An empty message with a status header counts as no record, although the server may not be able to
+// omit headers from a direct get.
+func TestOldServerStoredStatus(t *testing.T) {
+	s := newOldSite(t, 1)
+	member := bustest.Members[0]
+	nc := s.connect(member, s.urls...)
+	log := s.open(bustest.Members[1], 2*time.Second, s.urls...)
+	for round, status := range []string{"503", "408"} {
+		part := fmt.Sprintf("risk.s.keygen.%d.all.%s.0", round, member)
+		head := strings.TrimSuffix(part, "0") + "head"
+		for prefix, record := range map[string]string{jet.PartsPrefix: part, jet.HeadsPrefix: head} {
+			m := &nats.Msg{Subject: prefix + stream + "." + record, Header: nats.Header{"Status": {status}}}
+			_, err := nc.RequestMsg(m, 10*time.Second)
+			s.must(err)
+			if _, err := log.Get(t.Context(), record); !errors.Is(err, bus.ErrNone) {
+				t.Errorf("status %s: %v, want ErrNone", status, err)
+			}
+		}
+		if _, _, err := log.LastHead(t.Context(), member, "*"); !errors.Is(err, bus.ErrNone) {
+			t.Errorf("status %s as the last head: %v, want ErrNone", status, err)
+		}
+	}
+	heads := collect(t, log)
+	s.writeRounds(log, 2, 3)
+	if subjects, err := heads.await(len(bustest.Members)); err != nil {
+		t.Errorf("read %q: %v", subjects, err)
+	}
+}

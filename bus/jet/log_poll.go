@@ -64,7 +64,7 @@ func (r *reader) fetchNew(ctx context.Context) error {
 			return err
 		}
 		for _, next := range records {
-			r.own.seen = r.own.seen || next.Subject == r.own.subject
+			r.own.observe(next)
 			r.log.cache.add(next)
 			if err := r.deliver(next); err != nil {
 				return err

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -116,8 +114,8 @@ func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetRespons
 		return nil, err
 	}
 	r.answered = true
-	if r.sub, err = r.log.nc.SubscribeSync(Deliveries(r.log.cfg.Stream, r.log.cfg.Party)); err != nil {
-		return nil, translate(err)
+	if r.sub, err = r.log.subscribeDeliveries(); err != nil {
+		return nil, err
 	}
 	return r.log.moveConsumer(ctx, max(r.last, 1))
 }
@@ -149,41 +147,7 @@ func (l *Log) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.Con
 // callback. Each of those messages would otherwise trigger another consumer reset.
 func (r *reader) unsubscribe() {
 	if r.sub != nil {
-		r.sub.Unsubscribe() // fails only if the subscription has ended or the connection is closing
+		r.sub.close()
 	}
 	r.sub, r.previous = nil, nats.SequencePair{}
-}
-
-// findOwnHead stores this party's last published head in r.own. Tail does not call caughtUp until
-// it has received that head. Otherwise the party could overlook the head, because a restarted
-// server may briefly report an outdated end of the log.
-//
-// The lookup is repeated before each consumer reset until the reader has handled a message, because
-// a partitioned server can return stale heads for several seconds.
-func (r *reader) findOwnHead(ctx context.Context) error {
-	l := r.log
-	if (r.last > 0 && r.cached == nil) || l.cfg.Auditor {
-		r.own.seen = r.own.seen || r.own.subject == ""
-		return nil
-	}
-	at, err := l.placeOf("risk.*.*.*.all." + l.cfg.Party + ".head")
-	if err != nil {
-		return err
-	}
-	try := func(ctx context.Context) error {
-		m, err := l.lastMessage(ctx, at)
-		if err != nil {
-			return err
-		}
-		if seq, _ := strconv.ParseUint(m.Header.Get(jetstream.SequenceHeader), 10, 64); seq >= r.own.seq {
-			r.own.seq = seq
-			r.own.subject, _ = strings.CutPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+".")
-		}
-		return nil
-	}
-	if err := l.once(ctx, try, l.directGet(at)); err != nil && !errors.Is(err, bus.ErrNone) {
-		return err
-	}
-	r.own.seen = r.own.subject == ""
-	return nil
 }

@@ -87,8 +87,8 @@ type reader struct {
 	filter   string
 	record   func(bus.Record) error
 	caughtUp func() error
-	sub      *nats.Subscription // subscription to the consumer's deliveries; non-nil while synced
-	cached   []bus.Record       // cached heads, held back until the last one is found to match the log
+	sub      *deliveries  // subscription to the consumer's deliveries; non-nil while synced
+	cached   []bus.Record // cached heads, held back until the last one is found to match the log
 
 	last         uint64          // sequence number of the last message handled or cached
 	digest       []byte          // SHA-256 of the last handled message's data
@@ -115,13 +115,6 @@ type reader struct {
 	replicated bool              // the stream has replicas on other servers
 }
 
-// ownHead identifies the last head that this party wrote before Tail started.
-type ownHead struct {
-	subject string // subject of the head; empty if the party has written none
-	seq     uint64 // sequence number in this party's head stream
-	seen    bool   // the reader has received the head, or there is none
-}
-
 // run reads the log until a callback fails, ctx is done or a permanent error occurs.
 func (r *reader) run(ctx context.Context) error {
 	l := r.log
@@ -139,7 +132,7 @@ func (r *reader) run(ctx context.Context) error {
 		if !r.synced {
 			return r.pollAsParty(ctx)
 		}
-		if err := r.reportEnd(); err != nil {
+		if err := r.reportEnd(ctx); err != nil {
 			return err
 		}
 		if err := r.receive(ctx); err != nil {
@@ -149,7 +142,8 @@ func (r *reader) run(ctx context.Context) error {
 }
 
 // reportEnd calls caughtUp if a call is pending and the reader is at the end of the log.
-func (r *reader) reportEnd() error {
+func (r *reader) reportEnd(ctx context.Context) error {
+	r.dropForgedOwnHead(ctx)
 	if !r.needCaughtUp || !r.atEnd() {
 		return nil
 	}
@@ -170,7 +164,7 @@ func (r *reader) receive(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return contextError(ctx)
-	case errors.Is(err, nats.ErrConnectionClosed), errors.Is(err, nats.ErrBadSubscription):
+	case errors.Is(err, nats.ErrBadSubscription):
 		// The connection was closed or drained.
 		return errClosed
 	case err != nil, r.log.reconnects() != r.connection: // after a reconnect, the log may have been replaced
@@ -202,25 +196,19 @@ func (r *reader) receive(ctx context.Context) error {
 func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
 	wait, cancel := context.WithTimeout(ctx, maxSilence)
 	defer cancel()
-	if r.atEnd() && !r.rewound && !r.hasPending() {
+	if r.atEnd() && !r.rewound && !r.sub.hasPending() {
 		r.log.idleOn.Store(r.connection + 1)
 	}
-	m, err := r.sub.NextMsgWithContext(wait)
+	m, err := r.sub.next(wait)
 	r.log.idleOn.Store(0)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		r.log.barrier(ctx)
-		if r.hasPending() {
+		if r.sub.hasPending() {
 			r.lastProgress = time.Now()
-			return r.sub.NextMsgWithContext(ctx)
+			return r.sub.next(ctx)
 		}
 	}
 	return m, err
-}
-
-// hasPending reports whether the subscription has a buffered message.
-func (r *reader) hasPending() bool {
-	n, _, err := r.sub.Pending()
-	return err == nil && n > 0
 }
 
 // ackFlowControl sends a flow control reply if the status message m requests one.
@@ -284,7 +272,7 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	r.previous = meta.Sequence
 	r.rewound = seq < r.last
 	r.diverted = seq > r.last+1 && (r.diverted || meta.Sequence.Consumer == 1)
-	r.own.seen = r.own.seen || next.Subject == r.own.subject
+	r.own.observe(next)
 	switch {
 	case r.cached != nil && seq == r.last:
 		return r.replayCached(next)
