@@ -21,7 +21,8 @@ import (
 // shared account, Restore also rejects another consortium's backup with [ErrOtherOwner].
 //
 // Until all streams are restored, the common stream receives no heads and the parties cannot read
-// it. If Restore is interrupted, the next call detects this and starts over.
+// it. If Restore is interrupted, the next call detects this and starts over. Records are restored
+// without their message headers.
 func Restore(
 	ctx context.Context, nc *Conn, cfg LogConfig, streams []Saved, progress func(stream string, bytes int64),
 ) error {
@@ -57,7 +58,7 @@ func Restore(
 		return err
 	}
 	for _, s := range streams {
-		if err := o.restore(ctx, s, func(bytes int64) { progress(s.Name, bytes) }); err != nil {
+		if err := o.restore(ctx, withoutHeaders(s), func(bytes int64) { progress(s.Name, bytes) }); err != nil {
 			return fmt.Errorf("restore the stream %s: %w", s.Name, o.explainStorage(err, ""))
 		}
 	}

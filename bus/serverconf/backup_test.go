@@ -3,8 +3,6 @@ package serverconf_test
 import (
 	"bytes"
 	"crypto/rand"
-	"fmt"
-	"io"
 	"testing"
 
 	"riskprop/bus/jet"
@@ -30,38 +28,9 @@ func TestBackup(t *testing.T) {
 	if err := alice.Append(t.Context(), head("alice", 1), []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	s.Settle(t)
-	operator := dialOperator(t, s)
-	names, err := jet.SavedStreams(t.Context(), operator, s.Log())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var streams []jet.Saved
-	for _, name := range names {
-		var file bytes.Buffer
-		_, _, err := jet.Save(t.Context(), operator, s.Log(), name, &file, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		streams = append(streams, jet.Saved{Name: name, Open: func() (io.ReadCloser, error) {
-			return io.NopCloser(bytes.NewReader(file.Bytes())), nil
-		}})
-	}
-	operator.Close()
-
-	for i := range s.Servers {
-		s.Servers[i].Shutdown()
-		s.Config.Servers[i].StoreDir = fmt.Sprintf("%s-new", s.Config.Servers[i].StoreDir)
-	}
-	for i := range s.Servers {
-		s.Start(t, i)
-	}
-	operator = dialOperator(t, s)
-	if err := jet.Restore(t.Context(), operator, s.Log(), streams, func(string, int64) {}); err != nil {
-		t.Fatal(err)
-	}
-	states, err := jet.Check(t.Context(), operator, s.Log())
-	if err != nil || len(states) != len(streams) {
+	restoreEdited(t, s, nil)
+	states, err := jet.Check(t.Context(), dialOperator(t, s), s.Log())
+	if err != nil || len(states) != 5 {
 		t.Fatalf("%+v, %v", states, err)
 	}
 	for _, state := range states {
