@@ -143,17 +143,12 @@ func related(log, stream string) []string {
 // deleteCopy deletes the named copy of member's heads stream. If the copy's last head is missing
 // from the original stream, it returns an error instead.
 func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
-	heads := o.headsConfig(member)
 	err := o.retryStream(ctx, name, func(ctx context.Context) error {
-		last, err := o.last(ctx, name, heads.Subjects[0])
-		if err != nil || last.Seq == 0 {
-			return err
-		}
-		if original, err := o.last(ctx, heads.Name, last.Subject); err != nil || original.Seq > 0 {
+		if seq, found, err := o.lastCopied(ctx, name, member); err != nil || !found || seq > 0 {
 			return err
 		}
 		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: %s",
-			ErrIncomplete, heads.Name, RestoreAdvice())
+			ErrIncomplete, HeadsStream(o.want.Name, member), RestoreAdvice())
 	})
 	if err != nil {
 		return err

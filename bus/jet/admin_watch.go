@@ -108,7 +108,7 @@ func Settle(ctx context.Context, nc *Conn, cfg LogConfig) error {
 // progress returns how many heads member has written and how many have reached the common stream.
 func (o *operator) progress(ctx context.Context, member string) (p Progress, err error) {
 	var some bool
-	if p.Taken, some, err = o.lastCopied(ctx, member); err != nil {
+	if p.Taken, some, err = o.lastCopied(ctx, o.want.Name, member); err != nil {
 		return p, err
 	}
 	own, err := o.js.Stream(ctx, HeadsStream(o.want.Name, member))
@@ -122,16 +122,21 @@ func (o *operator) progress(ctx context.Context, member string) (p Progress, err
 	return p, nil
 }
 
-// lastCopied finds member's last head in the common stream and returns its sequence number in the
-// member's own stream. It looks the number up instead of reading it from the message headers, which
-// a member can forge.
-func (o *operator) lastCopied(ctx context.Context, member string) (seq uint64, found bool, err error) {
+// lastCopied finds member's last head in stream, which is the common stream or a copy. It returns
+// the head's sequence number in the member's own stream, or 0 if it is not there. It looks the
+// number up instead of reading it from the message headers, which a member can forge.
+func (o *operator) lastCopied(ctx context.Context, stream, member string) (seq uint64, found bool, err error) {
 	heads := o.headsConfig(member)
-	last, err := o.last(ctx, o.want.Name, heads.Subjects[0])
+	last, err := o.last(ctx, stream, heads.Subjects[0])
 	if err != nil || last.Seq == 0 {
 		return 0, false, err
 	}
-	original, err := o.last(ctx, heads.Name, last.Subject)
+	// Try the member's newest head first. A subject that is not valid UTF-8 cannot be looked up,
+	// because JSON changes it.
+	original, err := o.last(ctx, heads.Name, heads.Subjects[0])
+	if err == nil && original.Subject != last.Subject {
+		original, err = o.last(ctx, heads.Name, last.Subject)
+	}
 	return original.Seq, true, err
 }
 
@@ -244,10 +249,9 @@ func (o *operator) repair(ctx context.Context, due map[string]int) (mended bool,
 // heads stream. Readers ignore the duplicates.
 //
 // This defends against a malicious member that blocks another member's heads. The server uses a
-// message header to track how far it has copied each source stream. A member can forge that header
-// by placing it after certain other headers, where the server fails to reject it. The new copy has
-// a random name, so nobody can forge a header for it in advance. The log shows who wrote a forged
-// header.
+// message header to track how far it has copied each source stream, and a defect lets a member
+// forge that header. The new copy has a random name, so nobody can forge a header for it in
+// advance. The log shows who wrote a forged header.
 func Retake(ctx context.Context, nc *Conn, cfg LogConfig, member string) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

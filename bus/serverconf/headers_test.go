@@ -1,12 +1,17 @@
 package serverconf_test
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -47,83 +52,88 @@ func (w *rawConn) send(t *testing.T, i int, headers string) {
 	}
 }
 
-// The server uses the Nats-Stream-Source header to track how far the common stream has copied each
-// member's stream, and rejects members' messages that carry it. However, it overlooks the header if
-// the name occurs twice earlier in the block, as in cover. It then strips cover when it copies the
-// message, which exposes the forged header.
-const (
-	source = "Nats-Stream-Source"
-	cover  = "Nats-Batch-X: " + source + source + "\r\n"
-	forged = source + ": RISK-HEADS-VICTIM 1000000 > > heads.RISK.risk.s.keygen.1.all.VICTIM.head"
-)
-
-// forgedHeaders lists header blocks with which bob tries to stop the common stream from copying a
-// victim's heads.
-var forgedHeaders = []string{
-	forged + "\r\n\r\n",
-	cover + forged + "\r\n\r\n",
-	cover + cover + forged + "\r\n\r\n",
-	cover + "Nats-Expected-X: " + source + source + "\r\n" + forged + "\r\n\r\n",
-	cover + "X: " + source + source + "\r\n" + forged + "\r\n\r\n",
-	cover + forged + " ..", // unterminated header block
-	cover + forged + "\r\n" + cover + "..",
-	cover + forged + "\r\nNats-Batch-..",
-	cover + forged + "\r\n" + cover + forged + " ..",
-	"X: y\n" + forged + "\r\n\r\n",
-	"X: y\n" + forged + "\n\n\r\n\r\n",
-	"\r\n" + cover + forged + "\r\n\r\n",
-}
-
-// Bob's forged headers must not permanently keep other members' heads out of the common stream.
-// Copying may stall after a server restart, but jet.Retake, which jet.Watch normally calls, must
-// resume it.
-func TestRetakeRecoversFromForgedHeaders(t *testing.T) {
-	t.Parallel()
-	members := []string{"bob"}
-	for i := range forgedHeaders {
-		members = append(members, fmt.Sprint("victim", i))
-	}
-	s := servertest.New(t, 1, false, members...)
-	s.StartAll(t)
-	for _, victim := range members[1:] {
-		mustAppend(t, s.Open(t, victim), head(victim, 0))
-	}
-	s.Settle(t)
-	bob := newRawConn(t, s)
-	for i, block := range forgedHeaders {
-		bob.send(t, i, "NATS/1.0\r\n"+strings.ReplaceAll(block, "VICTIM", members[1+i]))
-	}
-	s.Settle(t)
-	s.Servers[0].Shutdown()
-	s.Start(t, 0)
-	missing := map[string]string{}
-	for i, victim := range members[1:] {
-		mustAppend(t, s.Open(t, victim), head(victim, 1))
-		missing[head(victim, 1)] = forgedHeaders[i]
-	}
-	operator, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(servertest.Operator))
+// editCommon replaces the common stream with a copy whose headers are rewritten by edit.
+func editCommon(t *testing.T, s *servertest.Site, operator *jet.Conn, edit func(headers string) string) {
+	t.Helper()
+	ctx := t.Context()
+	js, err := jetstream.New(operator)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(operator.Close)
-	for _, victim := range members[1:] {
-		if err := jet.Retake(t.Context(), operator, s.Log(), victim); err != nil {
-			t.Fatal(err)
+	common, err := js.Stream(ctx, servertest.Stream)
+	var snapshot bytes.Buffer
+	_, _, saveErr := jet.Save(ctx, operator, s.Log(), servertest.Stream, &snapshot, nil)
+	if err := errors.Join(err, saveErr, js.DeleteStream(ctx, servertest.Stream)); err != nil {
+		t.Fatal(err)
+	}
+	request := func(subject string, data []byte) []byte {
+		m, err := operator.RequestWithContext(ctx, subject, data)
+		if err != nil || bytes.Contains(m.Data, []byte(`"error"`)) {
+			t.Fatalf("%s: %+v, %v", subject, m, err)
+		}
+		return m.Data
+	}
+	config, _ := json.Marshal(common.CachedInfo().Config) // the server rejects an empty result
+	reply := request("$JS.API.STREAM.RESTORE."+servertest.Stream, fmt.Appendf(nil, `{"config":%s,"state":{}}`, config))
+	var restore server.JSApiStreamRestoreResponse
+	if err := json.Unmarshal(reply, &restore); err != nil {
+		t.Fatal(err)
+	}
+	request(restore.DeliverSubject, editHeaders(t, snapshot.Bytes(), edit))
+	request(restore.DeliverSubject, nil)
+	if err := jet.Prepare(ctx, operator, s.Log()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The server uses a header of the common stream's messages to track how far it has copied each
+// member's stream. If that header is false, copying stalls, but jet.Retake, which jet.Watch
+// normally calls, must resume it.
+func TestRetakeRecoversFromAFalsePosition(t *testing.T) {
+	t.Parallel()
+	s := servertest.New(t, 1, false, "alice", "bob")
+	s.StartAll(t)
+	mustAppend(t, s.Open(t, "alice"), head("alice", 0))
+	s.Settle(t)
+	operator := dialOperator(t, s)
+	position := regexp.MustCompile(`(Nats-Stream-Source: \S+) 1 `)
+	editCommon(t, s, operator, func(headers string) string { return position.ReplaceAllString(headers, "$1 1000000 ") })
+	mustAppend(t, s.Open(t, "alice"), head("alice", 1))
+	mustAppend(t, s.Open(t, "bob"), head("bob", 0))
+	await := func(subject string) {
+		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+		defer cancel()
+		errFound := errors.New("found")
+		err := s.Open(t, servertest.Auditor).Tail(ctx, 0, subject,
+			func(bus.Record) error { return errFound }, func() error { return nil })
+		if !errors.Is(err, errFound) {
+			t.Fatalf("the log does not pass on %s: %v", subject, err)
 		}
 	}
+	await(head("bob", 0))
+	if all, err := jet.Follow(t.Context(), operator, s.Log()); err != nil || all["alice"].Missing() != 1 {
+		t.Fatalf("copying has not stalled: %+v, %v", all, err)
+	}
+	if err := jet.Retake(t.Context(), operator, s.Log(), "alice"); err != nil {
+		t.Fatal(err)
+	}
+	await(head("alice", 1))
+}
+
+// A subject that JSON cannot represent does not make a copied head look missing, or a copy of the
+// heads look like the only one.
+func TestInvalidSubjectOfLastHead(t *testing.T) {
+	t.Parallel()
+	s := servertest.New(t, 1, false, "alice", "bob")
+	s.StartAll(t)
+	newRawConn(t, s).store(t, "risk.\xff.keygen.0.all.bob.head", "NATS/1.0\r\n\r\n", "x")
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
-	err = s.Open(t, servertest.Auditor).Tail(ctx, 0, bus.Heads, func(r bus.Record) error {
-		if string(r.Data) == r.Subject {
-			delete(missing, r.Subject)
+	operator := dialOperator(t, s)
+	for range 3 { // the second call of Retake deletes the first copy
+		if err := errors.Join(jet.Settle(ctx, operator, s.Log()), jet.Retake(ctx, operator, s.Log(), "bob")); err != nil {
+			t.Fatal(err)
 		}
-		if len(missing) == 0 {
-			cancel()
-		}
-		return nil
-	}, func() error { return nil })
-	for subject, block := range missing {
-		t.Errorf("after a head with the headers %q, the log does not pass on %s: %v", block, subject, err)
 	}
 }
 
@@ -140,8 +150,6 @@ func TestUncopyableHeadBlocksOnlyItsWriter(t *testing.T) {
 	}{
 		"long headers":          {long, jet.MaxHeadMessage, jet.Progress{Written: 1, Taken: 1}},
 		"long headers, allowed": {long, -1, jet.Progress{Written: 2}},
-		"an invalid header that the server overlooks": {
-			"NATS/1.0\r\nNats-Batch-X: Nats-RollupNats-Rollup\r\nNats-Rollup: x\r\n\r\n", jet.MaxHeadMessage, jet.Progress{Written: 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
