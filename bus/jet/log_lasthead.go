@@ -12,8 +12,8 @@ import (
 
 // LastHead returns member's last head in session, or in any session if session is "*". It reads the
 // member's own stream, so the head may not have reached Tail yet. The returned subject comes from a
-// header that the member can forge, so the caller must verify the head's signature. The error wraps
-// bus.ErrNone if there is no head.
+// header that the member can forge, so the caller must verify the head's signature, and that Get
+// finds it. The error wraps bus.ErrNone if there is no head.
 //
 // LastHead retries at most once, because a request to a nonexistent stream may never get a reply.
 func (l *Log) LastHead(ctx context.Context, member, session string) (subject string, data []byte, err error) {

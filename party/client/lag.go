@@ -114,6 +114,13 @@ func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (boo
 		// stream until "riskprop log create" is run.
 		return v.senders[name], nil
 	}
+	if v.heads[subject] {
+		return false, nil
+	}
+	// The subject comes from a header, so the member may have stored the head under another one.
+	if _, err := v.log.Get(bus.Speculative(ctx), subject); errors.Is(err, bus.ErrNone) {
+		return false, nil
+	}
 	_, verifyErr := schema.Open(subject, data, c.roster())
 	for i := 0; wait && verifyErr == nil && i < lagChecks && !v.heads[subject]; i++ {
 		select {

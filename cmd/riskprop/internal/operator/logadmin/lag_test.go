@@ -16,6 +16,7 @@ import (
 	"riskprop/party/audit"
 	"riskprop/party/client"
 	"riskprop/party/partytest/testbed"
+	"riskprop/schema"
 )
 
 // detach stops the common stream from copying member's heads, and deletes the named streams.
@@ -136,4 +137,24 @@ func TestMemberLostWithoutTrace(t *testing.T) {
 	s.log(cli.StatusEnded, "check", "--from=backups")
 	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error { return jet.Prepare(t.Context(), nc, log) })
 	s.log(cli.StatusEnded, "check") // recreating empty streams does not hide the loss
+}
+
+// A signed head that its writer stores under another subject, with a header that names the right
+// one, is not taken for a lagging head.
+func TestForgedSubjectIsNoLag(t *testing.T) {
+	t.Parallel()
+	s := newSite(t).start()
+	s.Configure("audrey")
+	s.Configure("bob")
+	at := client.NoteSlot("signed", "bob")
+	head := schema.SignHead(at, schema.Head{}, clitest.SigningKey(t, "bob"))
+	bob := s.dialRaw("bob")
+	for _, session := range []string{"other", "\xff"} { // readers ignore the second subject
+		headers := "NATS/1.0\r\nNats-Subject: heads.RISK." + at.Subject() + "\r\n\r\n"
+		if !bob.store(rawRecord{"heads.RISK.risk." + session + ".keygen.0.all.bob.head", headers, head}) {
+			t.Fatalf("the server has refused the session %q", session)
+		}
+		s.Settle()
+		s.mustRun("audit", "sessions", "--config=audrey.yaml")
+	}
 }
