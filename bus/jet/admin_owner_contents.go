@@ -183,6 +183,9 @@ func (l *Log) listSessions(ctx context.Context, members []string) (map[string]he
 			return nil, fmt.Errorf("list the sessions of %s: %w", member, err)
 		}
 		for subject := range info.State.Subjects {
+			if bus.CheckSubject(subject) != nil { // the server may refuse to look it up
+				continue
+			}
 			session, _, _ := strings.Cut(strings.TrimPrefix(subject, prefix), ".")
 			if sessions[session] == nil {
 				sessions[session] = make(headQueries)

@@ -27,7 +27,7 @@ var errFormat = errors.New("unsupported format: expected that of nats-server 2.1
 // Limits on the entries of a snapshot, in bytes.
 const (
 	maxSnapshotState   = 64 << 10
-	maxSnapshotSubject = 4 << 10
+	maxSnapshotSubject = 64 << 10 // the most that a server stores, whatever its max_control_line
 )
 
 // Contents summarizes a snapshot.
