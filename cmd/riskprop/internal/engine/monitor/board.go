@@ -15,7 +15,6 @@ import (
 	"riskprop/party/dates"
 	"riskprop/party/month"
 	"riskprop/party/session"
-	"riskprop/schema"
 )
 
 // Month is a [month.View] plus the progress found by replaying the month's session.
@@ -77,10 +76,16 @@ type Board struct {
 
 // monthState is a Board's cached state for one month.
 type monthState struct {
-	reader *client.MonthReader
-	latest uint64
-	replay *replay // replay of the current attempt, or nil
+	terms   config.Terms
+	reader  *client.MonthReader
+	latest  uint64  // sequence number of the last head passed to reader
+	changed bool    // reader has been passed a head since the month was last updated
+	replay  *replay // replay of the current attempt, or nil
 }
+
+// maxLoneReplays limits the replays of attempts that only one bank has begun. A member can begin
+// any number of them, and each replay reads the whole log.
+const maxLoneReplays = 8
 
 // NewBoard returns a Board that reads log from the beginning.
 func NewBoard(log bus.Log) *Board {
@@ -131,31 +136,64 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 	last, repeated := dates.LastMonth(now), b.invitation.Repeated()
 	names := slices.Concat([]string{last}, repeated, slices.Collect(maps.Keys(b.latest)))
 	slices.Sort(names)
-	months := []Month{}
-	for _, name := range slices.Compact(names) {
-		terms, err := b.invitation.Terms(name)
-		if err != nil || terms.Consortium == nil || name > dates.Month(now) { // month names from heads are untrusted
-			continue
+	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !b.track(name, now) })
+	if err := b.distribute(ctx); err != nil {
+		return nil, err
+	}
+	months, lone := []Month{}, 0
+	for _, name := range slices.Backward(names) { // the newest months get the lone replays
+		e := b.entries[name]
+		m := Month{View: e.reader.View(now.Unix())}
+		begun, signed := e.starters(m.View)
+		replays := begun > 0 && m.Phase != month.PhaseDone
+		if replays && signed < 2 {
+			lone++
+			replays = lone <= maxLoneReplays
 		}
-		if b.logName != "" && terms.Excerpt().Log != b.logName {
-			continue
-		}
-		expired := name != last && !terms.Session.Deadline.IsZero() && now.After(terms.Session.Deadline)
-		if expired && b.editions[name] <= terms.Edition {
-			b.drop(name)
-			continue
-		}
-		m, err := b.updateMonth(ctx, terms, now)
-		if err != nil {
-			return nil, fmt.Errorf("read the month %s: %w", name, err)
+		if replays {
+			status, err := b.progress(ctx, e, m.Session, now)
+			if err != nil {
+				return nil, fmt.Errorf("read the month %s: %w", name, err)
+			}
+			m = Combine(m.View, status)
+		} else {
+			e.stopReplay()
 		}
 		touched := len(m.Names(month.Silent)) < len(m.Banks) || m.Closed != nil || slices.Contains(repeated, name)
-		isOpen := touched && !expired && m.Phase != month.PhaseDone
-		if name == last || isOpen || b.hasUnknownRepeat(terms) {
+		isOpen := touched && !isExpired(e.terms, now) && m.Phase != month.PhaseDone
+		if name == last || isOpen || b.hasUnknownRepeat(e.terms) {
 			months = append(months, m)
 		}
 	}
+	slices.Reverse(months)
 	return months, nil
+}
+
+// track reports whether the named month may be open on this log, and adds or drops its entry
+// accordingly.
+func (b *Board) track(name string, now time.Time) bool {
+	e := b.entries[name]
+	if e == nil {
+		terms, err := b.invitation.Terms(name)
+		if err != nil || terms.Consortium == nil { // month names from heads are untrusted
+			return false
+		}
+		e = &monthState{terms: terms, reader: client.NewMonthReader(terms)}
+	}
+	elsewhere := b.logName != "" && e.terms.Excerpt().Log != b.logName
+	over := isExpired(e.terms, now) && b.editions[name] <= e.terms.Edition
+	if name > dates.Month(now) || elsewhere || over {
+		b.drop(name)
+		return false
+	}
+	b.entries[name] = e
+	return true
+}
+
+// isExpired reports whether the deadline of a month other than the previous one has passed.
+func isExpired(terms config.Terms, now time.Time) bool {
+	deadline := terms.Session.Deadline
+	return terms.Month != dates.LastMonth(now) && !deadline.IsZero() && now.After(deadline)
 }
 
 // hasUnknownRepeat reports whether terms.Month is being repeated under an edition later than
@@ -171,67 +209,35 @@ func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
 	return claims > t.Threshold
 }
 
-// scan records which months head refers to. Verification is left to each month's reader.
-func (b *Board) scan(head bus.Record) error {
-	b.after = head.Seq
-	slot, err := schema.ParseSubject(head.Subject)
-	if err != nil {
-		return nil
-	}
-	name := slot.Session
-	if slot.Proto == schema.Keygen && slot.Round == 0 {
-		claimed, _ := schema.DecodeHead(head.Data) // an invalid head yields no month
-		if claimed.Month != nil {
-			name = claimed.Month.Month
-			if config.IsMonth(name) {
-				b.editions[name] = max(b.editions[name], int(claimed.Month.Edition))
-			}
-		} else if claimed.Note != nil {
-			name = claimed.Note.Name
+// starters returns the number of banks with a head in v's attempt, and how many of them have signed
+// their first one with the month's key.
+func (e *monthState) starters(v month.View) (begun, signed int) {
+	for _, bank := range v.Banks {
+		seat := e.reader.Seat(v.Session, bank.Name)
+		if seat.Heads > 0 {
+			begun++
+		}
+		if seat.Heads > 0 && !seat.Former {
+			signed++
 		}
 	}
-	for i := range name { // record every YYYY-MM in name, since a session id may contain several dates
-		if end := i + len("2006-01"); end <= len(name) && name[i+4] == '-' && config.IsMonth(name[i:end]) {
-			b.latest[name[i:end]] = head.Seq
-		}
-	}
-	return nil
+	return begun, signed
 }
 
-// updateMonth reads any new records for terms.Month and returns the month's state. If an attempt
-// has begun and the banks have not yet announced a result, it replays the session to determine its
-// progress.
-func (b *Board) updateMonth(ctx context.Context, terms config.Terms, now time.Time) (Month, error) {
-	e := b.entries[terms.Month]
-	if e == nil {
-		e = &monthState{reader: client.NewMonthReader(terms)}
-		b.entries[terms.Month] = e
-	}
-	changed := e.latest != b.latest[terms.Month]
-	if changed {
-		if err := e.reader.Read(ctx, b.log); err != nil {
-			return Month{}, err
-		}
-		e.latest = b.latest[terms.Month]
-	}
-	v := e.reader.View(now.Unix())
-	begun := slices.ContainsFunc(v.Banks, func(b month.Bank) bool { return e.reader.Seat(v.Session, b.Name).Heads > 0 })
-	if !begun || v.Phase == month.PhaseDone {
-		e.stopReplay()
-		return Month{View: v}, nil
-	}
-	if e.replay == nil || e.replay.id != v.Session || (changed && e.replay.provisional) {
+// progress returns the status of the attempt with the given id, starting its replay if necessary.
+func (b *Board) progress(ctx context.Context, e *monthState, id string, now time.Time) (session.Status, error) {
+	if e.replay == nil || e.replay.id != id || (e.changed && e.replay.provisional) {
 		e.stopReplay()
 		rosters := b.invitation.Consortium()
 		rosters.Invitation = b.invitation
-		e.replay = startReplay(ctx, b.log, rosters, v.Session)
+		e.replay = startReplay(ctx, b.log, rosters, id)
 	}
+	e.changed = false
 	status, err := e.replay.status(now)
 	if err != nil {
 		e.stopReplay()
-		return Month{}, err
 	}
-	return Combine(v, status), nil
+	return status, err
 }
 
 func (e *monthState) stopReplay() {

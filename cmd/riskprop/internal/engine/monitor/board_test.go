@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"riskprop/bus"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
@@ -144,5 +146,53 @@ func TestSessionWithoutEvents(t *testing.T) {
 	<-first.ended
 	if got := summary(t, b, v); !slices.Equal(got, []string{"2026-02 done"}) || b.entries["2026-02"].replay != first {
 		t.Error(got)
+	}
+}
+
+// tailCounter is a bus.Log that counts the calls of Tail, and those that are still running.
+type tailCounter struct {
+	bus.Log
+	calls, running atomic.Int64
+}
+
+func (c *tailCounter) Tail(
+	ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error,
+) error {
+	c.calls.Add(1)
+	c.running.Add(1)
+	defer c.running.Add(-1)
+	return c.Log.Tail(ctx, after, filter, record, caughtUp)
+}
+
+// One member names more and more months, with noise and with sessions that it begins alone. The
+// board lists the open ones, but reads the log no more often and keeps no subscription for them.
+func TestManyMonths(t *testing.T) {
+	s := testbed.NewSessions(t)
+	v := s.Invite("")
+	var calls []int64
+	for _, months := range []int{2 * maxLoneReplays, 4 * maxLoneReplays} {
+		for i := len(calls) * months / 2; i < months; i++ {
+			s.BeginAttempt(s.Terms(v, dates.AddMonths("2026-02", -i)), 1)
+			s.Play(map[string]int{"alice": 0, "charlie": 0})
+			noise := fmt.Sprintf("risk.%s_%s.propagate.0.all.bob.head",
+				dates.AddMonths("2020-01", i), dates.AddMonths("2010-01", i))
+			if err := s.Log.Put(noise, []byte("x")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		log := &tailCounter{Log: s.Store().Open(nil)}
+		b := NewBoard(log)
+		got := summary(t, b, v)
+		if len(got) != months || got[months-1] != "2026-02 waiting alice charlie" || !slices.IsSorted(got) {
+			t.Errorf("%d months: %q", months, got)
+		}
+		if n := log.running.Load(); n > 0 {
+			t.Errorf("%d months: %d readers are left", months, n)
+		}
+		calls = append(calls, log.calls.Load())
+		b.Close()
+	}
+	if calls[0] != calls[1] {
+		t.Errorf("the log was read %d times, and %d times with twice the months", calls[0], calls[1])
 	}
 }

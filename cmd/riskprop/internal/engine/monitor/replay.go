@@ -29,6 +29,7 @@ type replay struct {
 	// because new heads may determine the roster and manifest. It is also set after a failure,
 	// because a missing part may merely be late.
 	provisional bool
+	suspended   bool // the replay was stopped in round 0, and its tracker no longer changes
 
 	caughtUp, ended chan struct{}
 	// tracker follows the session, or is nil without a valid manifest. It is set before either
@@ -77,7 +78,7 @@ func (r *replay) status(now time.Time) (session.Status, error) {
 	}
 	select {
 	case <-r.ended:
-		if r.err != nil {
+		if r.err != nil && !r.suspended {
 			return session.Status{}, r.err
 		}
 	default:
@@ -86,7 +87,13 @@ func (r *replay) status(now time.Time) (session.Status, error) {
 	if r.tracker != nil {
 		s = r.tracker.Status(now)
 	}
-	r.provisional = s.Round == 0 || s.State == session.Failed
+	// A replay in round 0 restarts with the next head, so it need not hold a subscription. A member
+	// could otherwise use up the connection's subscriptions by beginning many months.
+	if s.Round == 0 {
+		r.stop()
+		r.suspended = true
+	}
+	r.provisional = r.suspended || s.State == session.Failed
 	return s, nil
 }
 
