@@ -10,6 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/engine/headorder"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -152,16 +153,15 @@ func (c *checker) checkLine(ctx context.Context, l *watchedLog) {
 // head from its sender's stream, and then the parts that the head lists for this party. It stops
 // after l.timeout.
 //
-// In a key generation, and from protocol 6 on, a sender may publish a broadcast later than the head
-// that lists it. In such sessions, broadcasts are checked only once a later round has begun.
+// A missing part causes only a warning unless another member has read it, since its sender may
+// never have written it. In a key generation, and from protocol 6 on, a sender may publish a
+// broadcast later than the head that lists it. In such sessions, broadcasts are checked only once a
+// later round has begun.
 func (l *logCheck) checkLatest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
-	absent := func(subject string) bool {
-		_, err := l.log.Get(ctx, subject)
-		return errors.Is(err, bus.ErrNone)
-	}
 	reached := make(map[string]int) // highest round seen in each session
+	var confirmed, unconfirmed []string
 	for _, head := range slices.Backward(l.latest) {
 		event, err := schema.Open(head.Subject, head.Data, l.roster)
 		if err != nil {
@@ -171,27 +171,42 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 		if event.Head.Abort == nil {
 			reached[at.Session] = max(reached[at.Session], at.Round)
 		}
-		withholds := at.Proto == schema.Keygen || schema.ProtocolFeatures(event.Head.Protocol).OwnKey
-		published := !withholds || at.Round < reached[at.Session]
-		subjects := []string{head.Subject}
+		published := !headorder.Withholds(event) || at.Round < reached[at.Session]
+		confirmed = append(confirmed, head.Subject)
 		for slot := range event.Listed() {
-			if slot.To == l.id.Name || (slot.To == schema.All && published) {
-				subjects = append(subjects, slot.Subject())
-			}
-		}
-		for _, subject := range subjects {
-			if ctx.Err() != nil {
-				return
-			}
-			if !absent(subject) {
-				continue
-			}
-			time.Sleep(500 * time.Millisecond)
-			if absent(subject) { // second try, in case a replica was lagging
-				l.fail("store", findDamage,
-					"the server cannot read %s, which its sender has signed: a store may be damaged", subject)
-				return
+			switch {
+			case slot.To != l.id.Name && slot.To != schema.All:
+			case l.receipts.Confirm(head.Subject, slot):
+				confirmed = append(confirmed, slot.Subject())
+			case slot.To == l.id.Name || published:
+				unconfirmed = append(unconfirmed, slot.Subject())
 			}
 		}
 	}
+	if subject := l.firstMissing(ctx, confirmed); subject != "" {
+		l.fail("store", findDamage,
+			"the server cannot read %s, which its sender has signed: a store may be damaged", subject)
+	} else if subject := l.firstMissing(ctx, unconfirmed); subject != "" {
+		l.warn("store", "ask the operator to run riskprop log check, which detects a damaged store",
+			"the server cannot read %s, which its sender has signed but may never have written", subject)
+	}
+}
+
+// firstMissing returns the first of subjects under which the log has no record, or "" if there is
+// none or ctx is done.
+func (l *logCheck) firstMissing(ctx context.Context, subjects []string) string {
+	absent := func(subject string) bool {
+		_, err := l.log.Get(ctx, subject)
+		return errors.Is(err, bus.ErrNone)
+	}
+	for _, subject := range subjects {
+		if ctx.Err() != nil || !absent(subject) {
+			continue
+		}
+		time.Sleep(500 * time.Millisecond)
+		if absent(subject) { // second try, in case a replica was lagging
+			return subject
+		}
+	}
+	return ""
 }

@@ -33,6 +33,7 @@ type logCheck struct {
 	probe         bus.Record      // the probe as read back from the log
 	peers         map[string]peer // last known setup of each other member, keyed by name
 	latest        []bus.Record    // most recent heads on the log
+	receipts      headorder.Receipts
 }
 
 // peer describes another member's setup, as inferred from its latest round 0 head.
@@ -200,7 +201,7 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 
 // readHeads reads all heads on the log and reports whether it succeeded. If awaitProbe is set, it
 // waits until the test record from checkPublish appears. Otherwise it checks the order of the heads
-// and saves the most recent ones in l.latest.
+// and sets l.latest and l.receipts.
 func (l *logCheck) readHeads(ctx context.Context, awaitProbe bool) bool {
 	errCaughtUp := errors.New("everything on the log has been read")
 	order := headorder.New(l.roster)
@@ -220,6 +221,9 @@ func (l *logCheck) readHeads(ctx context.Context, awaitProbe bool) bool {
 		return errCaughtUp
 	})
 	if errors.Is(err, errCaughtUp) {
+		if !awaitProbe {
+			l.receipts = order.Receipts()
+		}
 		if err := order.Check(); err != nil {
 			l.fail("order", "ask the operator to run riskprop log check, which explains how to repair it", "%v", err)
 		}

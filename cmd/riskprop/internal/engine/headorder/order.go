@@ -5,6 +5,9 @@
 // normally causal. But a lost or truncated common stream is refilled one member at a time, which
 // breaks that order. Every record is then intact, yet readers reject the sessions with a "split
 // view" error.
+//
+// The same dependencies show which heads, and so which parts, other members have read; see
+// [Receipts].
 package headorder
 
 import (
@@ -25,6 +28,7 @@ type Order struct {
 	seen    map[string]bool // subjects already added
 	last    map[string]int  // index in heads of each sender's latest head
 	rounds  map[roundID]*round
+	pages   map[[32]byte]int // index in heads of each page, by digest
 
 	// members maps each session to the sorted names of the senders in its first round. The rosters
 	// cannot supply these names, since a roster may include members that joined after the session.
@@ -44,8 +48,10 @@ type roundID struct {
 type head struct {
 	subject  string
 	sender   string
-	previous int     // index of the sender's previous head, or -1
-	id       roundID // the head's round; zero if no roster verifies the head
+	previous int      // index of the sender's previous head, or -1
+	id       roundID  // the head's round; zero if no roster verifies the head
+	before   [32]byte // digest of the preceding page, or zero
+	shape    shape
 }
 
 // round holds the heads, votes and aborts of one round. Heads are identified by their index in
@@ -71,7 +77,7 @@ type vote struct {
 func New(rosters ...*schema.Roster) *Order {
 	return &Order{rosters: rosters, seen: make(map[string]bool), last: make(map[string]int),
 		rounds: make(map[roundID]*round), members: make(map[string][]string),
-		proposals: make(map[proposal]map[string]int)}
+		pages: make(map[[32]byte]int), proposals: make(map[proposal]map[string]int)}
 }
 
 // Add appends a head, and reports whether its subject is new. Like a reader of the log, it ignores
@@ -91,14 +97,16 @@ func (o *Order) Add(r bus.Record) bool {
 	}
 	if event, err := schema.OpenAny(r.Subject, r.Data, o.rosters); err == nil {
 		h.id = roundID{schema.Prefix(event.Slot.Session, event.Slot.Proto), event.Head.Transcript}
+		h.before, h.shape = event.Head.Before, shapeOf(event)
 		o.classify(h.id, event)
 	}
 	o.heads = append(o.heads, h)
 	return true
 }
 
-// classify records event according to its kind: a proposal to exclude members, or an abort, vote or
-// regular head in the given round. It must be called before the head is appended to o.heads.
+// classify records event according to its kind: a proposal to exclude members, or an abort, page,
+// vote or regular head in the given round. It must be called before the head is appended to
+// o.heads.
 func (o *Order) classify(id roundID, event schema.Event) {
 	if o.rounds[id] == nil {
 		o.rounds[id] = &round{heads: make(map[string]regularHead)}
@@ -109,6 +117,8 @@ func (o *Order) classify(id roundID, event schema.Event) {
 		o.propose(sender, event.Head.Month)
 	case event.Head.Abort != nil:
 		r.aborted = append(r.aborted, sender)
+	case event.Head.Kind == schema.Page:
+		o.pages[sha256.Sum256(event.Raw)] = len(o.heads)
 	case event.Head.Kind == schema.Vote:
 		r.votes = append(r.votes, vote{len(o.heads), event.Head.Absent})
 	case event.Head.Kind == schema.Regular && !twice:
@@ -175,10 +185,15 @@ func (o *Order) dependencies() [][]int {
 
 // firstEarly finds the first head that comes before one of its dependencies, and returns the
 // subjects of both. They are empty if the order is causal.
+//
+// It ignores dependencies on the sender's own heads. The servers keep those in the order in which
+// they were written, so only that member can have swapped them.
 func (o *Order) firstEarly() (early, needed string) {
 	for i, all := range o.dependencies() {
-		if len(all) > 0 && all[len(all)-1] > i {
-			return o.heads[i].subject, o.heads[all[len(all)-1]].subject
+		for _, needed := range slices.Backward(all) {
+			if needed > i && o.heads[needed].sender != o.heads[i].sender {
+				return o.heads[i].subject, o.heads[needed].subject
+			}
 		}
 	}
 	return "", ""

@@ -102,6 +102,9 @@ func (o BackupOptions) backup(ctx context.Context, s *commandState, log logspec.
 	}
 	s.report.Result, s.report.Backup = "saved", folder
 	s.Say("Saved the log %s to %s (%s).", s.log.Name, folder, human.Size(m.size()))
+	if err := s.findSavedParts(ctx, folder, x.parts); err != nil {
+		return err
+	}
 	switch err := x.finish("the log " + s.log.Name); {
 	case err == nil:
 	case errors.Is(err, ErrDamaged) && x.lost == 0 && (o.Keep == 0 || x.problems == x.harmless):

@@ -163,7 +163,7 @@ func (s *commandState) currentBackup(ctx context.Context, folder string, stored 
 			return ""
 		}
 	}
-	if x.finish(latest) != nil {
+	if s.findSavedParts(ctx, latest, x.parts) != nil || x.finish(latest) != nil {
 		return ""
 	}
 	s.report.Streams = x.report.Streams

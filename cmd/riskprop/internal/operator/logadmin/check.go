@@ -67,7 +67,7 @@ func (o CheckOptions) check(ctx context.Context, s *commandState) error {
 		}
 		defer b.close()
 		s.report.Backup = b.folder.Name()
-		if err := b.inspect(ctx, x); err != nil {
+		if err := s.inspectBackup(ctx, b, x); err != nil {
 			return err
 		}
 		return x.conclude("the backup " + b.folder.Name())
@@ -140,7 +140,7 @@ func (x *inspector) withRemedy(err error) error {
 	switch {
 	case x.problems > x.harmless:
 		return fmt.Errorf("%w: if no server has the records, use a backup: %s", err, jet.RestoreAdvice())
-	case x.disordered:
+	case x.disorder != nil:
 		return fmt.Errorf("%w: %s", err, reorderAdvice)
 	}
 	return err

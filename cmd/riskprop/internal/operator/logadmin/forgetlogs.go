@@ -237,7 +237,7 @@ func (s *commandState) checkSaved(ctx context.Context, folder string) error {
 		return err
 	}
 	defer saved.Close() // read-only, so a close error loses no data
-	return history{commandState: s, headsOnly: true}.records(ctx, folder, func(_ string, r bus.Record) error {
+	return s.headHistory().records(ctx, folder, func(_ string, r bus.Record) error {
 		data, _ := saved.Get(ctx, r.Subject) // a missing record yields no data and fails the comparison below
 		if bus.CheckRecord(r.Subject, r.Data) == nil && !bytes.Equal(data, r.Data) {
 			return fmt.Errorf("%w: the backup has heads that are missing from %s", errDiverged, path)

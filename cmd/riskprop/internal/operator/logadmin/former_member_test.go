@@ -27,9 +27,10 @@ func TestLossAfterDeparture(t *testing.T) {
 		heads := []bus.Record{{Subject: at.Subject(), Data: schema.SignHead(at, head, key)}}
 		u := ui.New(io.Discard, io.Discard, func(error) {})
 		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{present, former})
-		inspectStreams(t, x, "alice", time.Unix(1e9, 0), heads, heads, nil)
-		if x.lost != 2 {
-			t.Errorf("protocol %d: %d of 2 lost parts are found", head.Protocol, x.lost)
+		inspectStreams(t, x, "alice", time.Unix(1e9, 0), accepted(heads[0]), heads, nil)
+		// bob confirms his part, but dora has signed nothing.
+		if err := x.finish("the log"); err == nil || x.lost != 1 || x.ignored != 1 {
+			t.Errorf("protocol %d: %d lost and %d ignored parts, %v", head.Protocol, x.lost, x.ignored, err)
 		}
 	}
 }

@@ -34,11 +34,11 @@ type inspector struct {
 	// common maps subjects to the hashes of heads in the common stream. An entry is removed when
 	// the head is found in its member's stream.
 	common         map[string][32]byte
-	order          *headorder.Order      // checks the common stream's causal order
-	taken          time.Time             // when the common stream was read, by the server's clock
-	listed         map[string]schema.Ref // parts listed by the current member's heads but not yet seen
-	unverified     int                   // number of the current member's heads that fail verification
-	ignored        int                   // total number of unverifiable heads reported in warnings
+	order          *headorder.Order // checks the common stream's causal order
+	taken          time.Time        // when the common stream was read, by the server's clock
+	parts          *partCheck
+	unverified     int // number of the current member's heads that fail verification
+	ignored        int // number of records that warnings have reported
 	problems       int
 	harmless       int      // number of problems that a restore repairs
 	unknownWriters []string // authors of unverifiable heads who are not in any roster
@@ -47,14 +47,13 @@ type inspector struct {
 	lost           int      // number of problems caused by missing records
 	quiet          bool     // print only problems
 
-	lagging    bool // the common stream is known to be missing heads
-	disordered bool // the common stream violates causal order
+	lagging  bool  // the common stream is known to be missing heads
+	disorder error // how the common stream violates causal order, or nil
 
-	writers   map[string]bool   // members whose streams have heads
-	witnesses map[string]string // maps a member to the subject of a head that proves it took part
-	// lastRound maps each session that generates a key to the current member's latest round,
-	// ignoring aborts.
-	lastRound map[string]int
+	writers map[string]bool // members whose streams have heads
+	// witnesses[member][sender] is the subject of a head in which sender attests that member took
+	// part.
+	witnesses map[string]map[string]string
 }
 
 func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
@@ -65,8 +64,9 @@ func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
 		rosters:   rosters,
 		common:    make(map[string][32]byte),
 		order:     headorder.New(rosters...),
+		parts:     newPartCheck(),
 		writers:   make(map[string]bool),
-		witnesses: make(map[string]string),
+		witnesses: make(map[string]map[string]string),
 	}
 }
 
@@ -89,15 +89,21 @@ func (x *inspector) finish(what string) error {
 			strings.Split(subject, ".")[5], subject)
 	}
 	for _, name := range slices.Sorted(maps.Keys(x.witnesses)) {
-		if !x.writers[name] {
+		switch heads := slices.Sorted(maps.Values(x.witnesses[name])); {
+		case x.writers[name]:
+		case len(heads) > 1:
 			x.lost++
-			x.problem("all heads of %s are missing, although %s shows that it has taken part", name, x.witnesses[name])
+			x.problem("all heads of %s are missing, although %s shows that it has taken part", name, heads[0])
+		default: // one member can sign anything
+			x.ignored++
+			x.ui.Warn("%s has no heads, although %s lists a part for it; no other member confirms that it has "+
+				"taken part", name, heads[0])
 		}
 	}
-	if err := x.order.Check(); err != nil {
+	x.judgeParts()
+	if x.disorder != nil {
 		x.harmless++
-		x.problem("%v", err)
-		x.disordered = true
+		x.problem("%v", x.disorder)
 	}
 	if x.problems > 0 {
 		return fmt.Errorf("%w: %s in %s", ErrDamaged, human.Count(x.problems, "problem"), what)
@@ -148,13 +154,12 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	member, heads := strings.CutPrefix(stream, jet.HeadsStream(x.log, ""))
 	if heads {
 		x.members = append(x.members, member)
-		x.listed = make(map[string]schema.Ref)
-		x.lastRound = make(map[string]int)
+		x.parts.beginMember()
 		x.unverified = 0
 		check, complete = x.checkHead, x.completeHeads
 	} else if stream != x.log {
 		member = strings.TrimPrefix(stream, jet.PartsStream(x.log, ""))
-		check, complete = x.checkPart, x.lostParts
+		check, complete = x.parts.checkPart, x.parts.endMember
 	}
 	contents, err := read(func(r bus.Record) error {
 		check(r)
@@ -165,6 +170,7 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	}
 	if stream == x.log {
 		x.taken = contents.Taken
+		x.disorder = x.order.Check() // now, before checkHead adds the heads that the stream is missing
 	}
 	complete(member)
 	x.report.Streams = append(x.report.Streams, streamSize{stream, contents.Messages, contents.Bytes})
@@ -204,20 +210,23 @@ func (x *inspector) checkHead(r bus.Record) {
 		x.unverified++
 		return
 	}
-	at := event.Slot
-	makesKey := at.Proto == schema.Keygen || schema.ProtocolFeatures(event.Head.Protocol).OwnKey
-	if event.Head.Abort == nil && makesKey {
-		session := schema.Prefix(at.Session, at.Proto)
-		x.lastRound[session] = max(x.lastRound[session], at.Round)
+	x.parts.addHead(event)
+	// A head written after the common stream was read is no evidence: it may depend on records that
+	// were written after their own streams were read.
+	if !there && !r.Time.Before(x.taken) {
+		return
 	}
-	for slot, ref := range event.Listed() {
-		x.listed[slot.Subject()] = ref
+	x.order.Add(r)
+	for slot := range event.Listed() {
 		// Round 0 completes only when every member has written a head. So if a later round has a
-		// part for ref.To, that member must have written a head. Ignore heads written after the
-		// common stream was read: their session may have begun after ref.To's stream was read.
-		if ref.To != schema.All && slot.Round > 0 && (there || r.Time.Before(x.taken)) {
-			x.witnesses[ref.To] = r.Subject
+		// part for a member, that member must have written a head.
+		if slot.To == schema.All || slot.Round == 0 {
+			continue
 		}
+		if x.witnesses[slot.To] == nil {
+			x.witnesses[slot.To] = make(map[string]string)
+		}
+		x.witnesses[slot.To][slot.From] = r.Subject
 	}
 }
 
@@ -236,26 +245,34 @@ func (x *inspector) completeHeads(member string) {
 	}
 }
 
-// checkPart verifies a part against the head that lists it. An unlisted part is skipped: either it
-// has no effect or its head has not arrived yet.
-func (x *inspector) checkPart(r bus.Record) {
-	ref, listed := x.listed[r.Subject]
-	delete(x.listed, r.Subject)
-	if listed && ref.Verify(r.Data) != nil {
-		x.problem("%s does not match what its sender signed", r.Subject)
+// judgeParts reports the listed parts that are missing or changed. A part is damage only if
+// something other than its sender's word shows that it was stored. The others cause one warning for
+// each sender.
+func (x *inspector) judgeParts() {
+	if len(x.parts.faulty) == 0 {
+		return
 	}
-}
-
-// lostParts reports missing parts that the member's heads list. In a session that generates a key,
-// it allows the broadcast of the member's latest round to be missing. A sender can withhold that
-// broadcast until all heads arrive, and the session may end first.
-func (x *inspector) lostParts(member string) {
-	for subject, ref := range x.listed {
+	receipts := x.order.Receipts()
+	unconfirmed := make(map[string][]string) // subjects, by sender
+	for _, subject := range slices.Sorted(maps.Keys(x.parts.faulty)) {
+		part := x.parts.faulty[subject]
 		slot, _ := schema.ParseSubject(subject) // cannot fail: subject came from Slot.Subject
-		last, withholds := x.lastRound[schema.Prefix(slot.Session, slot.Proto)]
-		if ref.To != schema.All || !withholds || slot.Round < last {
+		confirmed := part.saved || receipts.Confirm(part.head, slot)
+		switch {
+		case confirmed && part.changed:
+			x.problem("%s does not match what its sender signed", subject)
+		case confirmed:
 			x.lost++
-			x.problem("%s is missing, although %s signed a head that lists it", subject, member)
+			x.problem("%s is missing, although %s signed a head that lists it", subject, slot.From)
+		case !part.withheld:
+			unconfirmed[slot.From] = append(unconfirmed[slot.From], subject)
 		}
+	}
+	for _, sender := range slices.Sorted(maps.Keys(unconfirmed)) {
+		subjects := unconfirmed[sender]
+		x.ignored += len(subjects)
+		x.ui.Warn("ignored %s that %s has signed but the log does not hold, such as %s: "+
+			"no other member is known to have read them, so they may never have been stored",
+			human.Count(len(subjects), "part"), sender, subjects[0])
 	}
 }

@@ -3,9 +3,11 @@ package logadmin
 import (
 	"bytes"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +25,7 @@ func testRoster(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey) {
 	var members []schema.Member
 	var keys []ed25519.PrivateKey
 	for i, name := range []string{"alice", "bob", "charlie"} {
-		key := ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%032d", 10*number+i))
+		key := testKey(number, i)
 		keys = append(keys, key)
 		members = append(members, schema.Member{Name: name, Sign: [32]byte(key.Public().(ed25519.PublicKey)), Seal: [32]byte{9, byte(i)}})
 	}
@@ -34,14 +36,33 @@ func testRoster(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey) {
 	return roster, keys[0]
 }
 
+func testKey(number, member int) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%032d", 10*number+member))
+}
+
+// accepted returns alice's round 0 head, followed by the two heads that bob signs if he accepts it.
+func accepted(head bus.Record) []bus.Record {
+	at, _ := schema.ParseSubject(head.Subject)
+	decoded, _ := schema.DecodeHead(head.Data)
+	at.From = "bob"
+	own := bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, schema.Head{Transcript: decoded.Transcript}, testKey(0, 1))}
+	next := schema.NextTranscript(decoded.Transcript, 0, [][32]byte{sha256.Sum256(head.Data), sha256.Sum256(own.Data)})
+	at.Round++
+	return []bus.Record{head, own, {Subject: at.Subject(), Data: schema.SignHead(at, schema.Head{Transcript: next}, testKey(0, 1))}}
+}
+
 // inspectStreams feeds streams to x: the common stream, then member's heads, then member's parts.
+// The other members have their heads from the common stream, and no parts.
 func inspectStreams(t *testing.T, x *inspector, member string, taken time.Time, streams ...[]bus.Record) {
 	t.Helper()
 	names := []string{"RISK", jet.HeadsStream("RISK", member), jet.PartsStream("RISK", member)}
 	for _, other := range x.rosters[0].Names() {
-		if other != member { // the other members' streams are empty
+		if other != member {
 			names = append(names, jet.HeadsStream("RISK", other), jet.PartsStream("RISK", other))
-			streams = append(streams, nil, nil)
+			heads := slices.DeleteFunc(slices.Clone(streams[0]), func(r bus.Record) bool {
+				return !strings.HasSuffix(r.Subject, "."+other+".head")
+			})
+			streams = append(streams, heads, nil)
 		}
 	}
 	for i, records := range streams {
@@ -90,8 +111,8 @@ func TestInspector(t *testing.T) {
 		"a withheld part":            {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forBob}, "", true},
 		"a head that was just there": {nil, []bus.Record{late}, []bus.Record{forAll, forBob}, "", true},
 		"an earlier consortium":      {[]bus.Record{other}, []bus.Record{other}, []bus.Record{forAll, forBob}, "", true},
-		"a lost part":                {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll}, "s.keygen.0.bob.alice.0 is missing", false},
-		"a changed part":             {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll, changed}, "does not match what its sender signed", false},
+		"a lost part":                {accepted(head), []bus.Record{head}, []bus.Record{forAll}, "s.keygen.0.bob.alice.0 is missing", false},
+		"a changed part":             {accepted(head), []bus.Record{head}, []bus.Record{forAll, changed}, "does not match what its sender signed", false},
 		"a lost head":                {[]bus.Record{head}, nil, nil, "the stream of alice is missing", false},
 		"a head that is not for all": {nil, []bus.Record{head}, []bus.Record{forAll, forBob}, "the common stream is missing", true},
 		"another head for all":       {[]bus.Record{other}, []bus.Record{head}, []bus.Record{forAll, forBob}, "differs from its copy in the common stream", false},
@@ -137,26 +158,59 @@ func TestInspectorIgnoresUnsignedHeads(t *testing.T) {
 	}
 }
 
-// A missing broadcast part is reported as lost, except in key generation, where the sender may
-// withhold it until its next round.
-func TestInspectorDetectsMissingBroadcasts(t *testing.T) {
+// A missing or changed part that only its sender vouches for causes a warning. There is none for a
+// broadcast of a key generation, which the sender may withhold until its next round.
+func TestInspectorJudgesBroadcasts(t *testing.T) {
 	roster, key := testRoster(t, 0)
 	for _, c := range []struct {
-		proto string
-		next  bool // the sender has published its next round's head
-		lost  int
-	}{{schema.Keygen, false, 0}, {schema.Keygen, true, 1}, {schema.Propagate, false, 1}} {
+		proto                   string
+		next, accepted, changed bool // next: the sender has published its next round's head
+		problems, ignored       int
+	}{
+		{proto: schema.Keygen},
+		{proto: schema.Keygen, next: true, ignored: 1},
+		{proto: schema.Keygen, changed: true, ignored: 1},
+		{proto: schema.Keygen, accepted: true, problems: 1},
+		{proto: schema.Propagate, ignored: 1},
+		{proto: schema.Propagate, accepted: true, problems: 1},
+	} {
 		at := schema.Slot{Session: "s", Proto: c.proto, To: schema.All, From: "alice", Part: schema.HeadPart}
 		head := schema.Head{Parts: []schema.Ref{schema.NewRef(schema.All, []byte("for all"))}}
 		heads := []bus.Record{{Subject: at.Subject(), Data: schema.SignHead(at, head, key)}}
 		if at.Round++; c.next {
 			heads = append(heads, bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, key)})
 		}
-		u := ui.New(io.Discard, io.Discard, func(error) {})
-		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster})
-		inspectStreams(t, x, "alice", time.Time{}, heads, heads, nil)
-		if err := x.finish("the log"); x.lost != c.lost || errors.Is(err, ErrDamaged) != (c.lost > 0) {
-			t.Errorf("%+v: %d lost, %v", c, x.lost, err)
+		common := heads
+		if c.accepted {
+			common = accepted(heads[0])
+		}
+		var parts []bus.Record
+		if c.changed {
+			parts = []bus.Record{{Subject: "risk.s." + c.proto + ".0.all.alice.0", Data: []byte("other")}}
+		}
+		var stderr bytes.Buffer
+		x := newInspector(ui.New(io.Discard, &stderr, func(error) {}), &report{Log: "RISK"}, []*schema.Roster{roster})
+		inspectStreams(t, x, "alice", time.Time{}, common, heads, parts)
+		err := x.finish("the log")
+		counted := x.problems == c.problems && x.ignored == c.ignored
+		if !counted || errors.Is(err, ErrDamaged) != (c.problems > 0) || (stderr.Len() > 0) != (c.problems+c.ignored > 0) {
+			t.Errorf("%+v: %d problems, %d ignored, %v: %s", c, x.problems, x.ignored, err, &stderr)
+		}
+	}
+}
+
+// One member cannot make another's heads count as lost by listing a part for it.
+func TestInspectorNeedsTwoWitnesses(t *testing.T) {
+	roster, _ := testRoster(t, 0)
+	var common []bus.Record
+	for i, name := range []string{"alice", "bob"} {
+		at := schema.Slot{Session: "s", Proto: schema.Propagate, Round: 1, To: schema.All, From: name, Part: schema.HeadPart}
+		head := schema.Head{Parts: []schema.Ref{schema.NewRef("charlie", []byte("x"))}}
+		common = append(common, bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, testKey(0, i))})
+		x := newInspector(ui.New(io.Discard, io.Discard, func(error) {}), &report{Log: "RISK"}, []*schema.Roster{roster})
+		inspectStreams(t, x, "alice", time.Time{}, common, common[:1], nil)
+		if err := x.finish("the log"); x.lost != i || (err != nil) != (i > 0) {
+			t.Errorf("%d witnesses: %d lost, %v", i+1, x.lost, err)
 		}
 	}
 }

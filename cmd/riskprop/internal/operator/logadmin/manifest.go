@@ -153,20 +153,20 @@ func (b *backup) open(name string) (*os.File, error) {
 	return b.folder.Open(name)
 }
 
-// inspect passes every stream in the backup to x.
-func (b *backup) inspect(ctx context.Context, x *inspector) error {
+// inspectBackup passes every stream of b to x, and looks for faulty parts in the earlier backups.
+func (s *commandState) inspectBackup(ctx context.Context, b *backup, x *inspector) error {
 	x.ui.Say("Reading %s (%s) and verifying the members' signatures. This may take a while.",
 		b.folder.Name(), human.Size(b.size()))
 	x.files, _ = fs.Glob(b.folder.FS(), "*") // cannot fail: the pattern is valid
-	for _, s := range b.Streams {
-		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) {
-			return b.read(ctx, s, each)
+	for _, saved := range b.Streams {
+		err := x.inspect(saved.Name, func(each func(bus.Record) error) (jet.Contents, error) {
+			return b.read(ctx, saved, each)
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return nil
+	return s.findSavedParts(ctx, b.folder.Name(), x.parts)
 }
 
 // read calls each(r) for every record r in the snapshot of s. It then checks the file's size, hash

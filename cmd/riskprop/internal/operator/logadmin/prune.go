@@ -24,17 +24,25 @@ var errDiverged = errors.New("the log was lost or rolled back")
 // replacement log can outgrow a lost one.
 type history struct {
 	*commandState
-	headsOnly bool // skip the parts, which are nearly all of the data
+	includes func(stream string) bool // selects the streams to read; nil selects all
+}
+
+// headHistory returns a history that skips the parts, which are nearly all of the data.
+func (s *commandState) headHistory() history {
+	return history{s, func(stream string) bool { return !strings.HasPrefix(stream, jet.PartsStream(s.log.Name, "")) }}
 }
 
 // recordID is a digest of a record's stream, position, subject and data.
 type recordID [sha256.Size]byte
 
-// walk passes the ID of every record of the backup in folder to the callback. It skips parts if
-// h.headsOnly is set.
+// walk passes the ID of every record of the backup in folder to the callback. Positions count only
+// valid records, since a restore that rebuilds the common stream omits the others.
 func (h history) walk(ctx context.Context, folder string, each func(recordID) error) error {
+	counts := make(map[string]int) // by stream
 	return h.records(ctx, folder, func(stream string, r bus.Record) error {
-		return each(sha256.Sum256(fmt.Appendf(nil, "%s %d %s %x", stream, r.Seq, r.Subject, sha256.Sum256(r.Data))))
+		counts[stream]++
+		id := fmt.Appendf(nil, "%s %d %s %x", stream, counts[stream], r.Subject, sha256.Sum256(r.Data))
+		return each(sha256.Sum256(id))
 	})
 }
 
@@ -45,7 +53,7 @@ func (h history) records(ctx context.Context, folder string, each func(stream st
 	}
 	defer b.close()
 	for _, s := range b.Streams {
-		if h.headsOnly && strings.HasPrefix(s.Name, jet.PartsStream(b.Log, "")) {
+		if h.includes != nil && !h.includes(s.Name) {
 			continue
 		}
 		_, err := b.read(ctx, s, func(r bus.Record) error { return each(s.Name, r) })
@@ -91,7 +99,7 @@ func (s *commandState) checkLatest(ctx context.Context, latest string) error {
 	if err != nil {
 		return err
 	}
-	results, err := history{commandState: s, headsOnly: true}.compare(ctx, latest, earlier)
+	results, err := s.headHistory().compare(ctx, latest, earlier)
 	if err != nil {
 		return err
 	}

@@ -179,7 +179,7 @@ func (o RestoreOptions) restore(ctx context.Context, s *commandState, log logspe
 	if err := jet.CheckUnused(ctx, s.connection, s.log); err != nil { // fail early, before reading a large backup
 		return unchanged(err)
 	}
-	if err := b.inspect(ctx, x); errors.Is(err, ErrDamaged) {
+	if err := s.inspectBackup(ctx, b, x); errors.Is(err, ErrDamaged) {
 		return fmt.Errorf("nothing was restored: %w: use an earlier backup", err)
 	} else if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)

@@ -1,0 +1,85 @@
+package logadmin_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/testbed"
+	"riskprop/schema"
+)
+
+// A part that no other member has read is missing. That causes a warning, unless an earlier backup
+// holds the part.
+func TestMissingPartWithoutReceipt(t *testing.T) {
+	t.Parallel()
+	s := newSite(t).start()
+	s.Configure("oscar")
+	s.Configure("alice")
+	s.Configure("bob")
+	at := schema.Slot{Session: "s", Proto: schema.Propagate, To: schema.All, From: "bob", Part: schema.HeadPart}
+	head := schema.Head{Parts: []schema.Ref{schema.NewRef("alice", []byte("x"))}}
+	const part = "risk.s.propagate.0.alice.bob.0"
+	s.must(s.openAs("bob").Append(t.Context(), at.Subject(), schema.SignHead(at, head, clitest.SigningKey(t, "bob"))))
+	s.Settle()
+	wantWarning := func(got clitest.Outcome) {
+		t.Helper()
+		if got.Status != cli.StatusOK || !strings.Contains(got.Stdout+got.Stderr, part) {
+			t.Errorf("want a warning about %s: %+v", part, got)
+		}
+	}
+	wantWarning(s.run("doctor", "--config=alice.yaml"))
+	wantWarning(s.log(cli.StatusOK, "check"))
+	for range 2 {
+		wantWarning(s.log(cli.StatusOK, "backup", "--out=backups", "--keep=1"))
+	}
+	if all := s.backups(); len(all) != 1 {
+		t.Errorf("pruning has stopped: %q", all)
+	}
+	s.lose("store")
+	wantWarning(s.log(cli.StatusOK, "restore", "--from=backups"))
+
+	s.Configure("bob")
+	s.must(s.openAs("bob").Append(t.Context(), part, []byte("x")))
+	s.log(cli.StatusOK, "backup", "--out=backups")
+	s.log(cli.StatusOK, "check", "--from="+s.backups()[0]) // a later backup is no evidence of a loss
+	s.lose(storedStreams + "RISK-PARTS-bob")
+	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error { return jet.Prepare(t.Context(), nc, log) })
+	for range 2 {
+		s.log(cli.StatusEnded, "backup", "--out=backups")
+	}
+	s.log(cli.StatusEnded, "check", "--from=backups")
+	s.log(cli.StatusEnded, "check", "--from="+s.backups()[2])
+	s.lose("store")
+	s.log(cli.StatusEnded, "restore", "--from=backups")
+	s.log(cli.StatusOK, "restore", "--from="+s.backups()[1])
+}
+
+// A restore that rebuilds the common stream omits its invalid records. The restored log must still
+// count as a continuation of its backup.
+func TestRebuildAfterAnInvalidHead(t *testing.T) {
+	t.Parallel()
+	s, sessions := newSite(t).start(), testbed.NewSessions(t)
+	s.Configure("oscar")
+	s.Configure("bob")
+	if !s.dialRaw("bob").store(rawRecord{subject: "heads.RISK.risk.s.keygen.0.all.bob.head"}) {
+		t.Fatal("the server has refused an empty head")
+	}
+	s.Settle()
+	sessions.BeginKeys()
+	sessions.Play(testbed.Everybody(1))
+	s.Publish(sessions)
+	detach(s.Site, "bob")
+	s.must(s.openAs("bob").Append(t.Context(), "risk.s.keygen.1.all.bob.head", []byte("x")))
+	s.log(cli.StatusOK, "backup", "--out=backups")
+	old := s.backups()[0]
+	s.lose("store")
+	s.log(cli.StatusOK, "restore", "--from=backups")
+	s.log(cli.StatusOK, "backup", "--out=backups", "--keep=1")
+	if _, err := os.Stat(old); err == nil {
+		t.Error("the restored log does not continue its backup")
+	}
+}
