@@ -92,6 +92,7 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 	if c.Failed == failed && c.id.Role == config.Member {
 		c.checkLastMonth(ctx, log.Log)
 		c.checkSessions(ctx, log.reader)
+		c.checkGuardFiles(ctx, log.reader)
 		c.checkForgotten(ctx, log.reader)
 	}
 	if log.reader.Unreplicated() {
