@@ -29,10 +29,15 @@ func pick[T any](v *vandal, choices ...T) T { return choices[v.IntN(len(choices)
 
 // records returns some messages, which may depend on each other.
 func (v *vandal) records() []rawRecord {
+	records := v.signed()
 	if v.IntN(3) == 0 {
-		return []rawRecord{v.noise()}
+		records = []rawRecord{v.noise()}
 	}
-	return v.signed()
+	if v.IntN(8) == 0 { // the first message, which may be a listed part, looks like a reply of the server
+		records[0].headers = "NATS/1.0\r\nStatus: " + pick(v, "503", "503", "408", "100") + "\r\n" + pick(v, "\r\n", "\r\n\r\n")
+		records[0].data = nil
+	}
+	return records
 }
 
 func (v *vandal) otherMonth() string {
