@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -84,23 +86,27 @@ func (o *operator) checkProgress(ctx context.Context) (map[string]Progress, erro
 	return all, errors.Join(append(errs, lost)...)
 }
 
-// Settle waits until the common stream has all heads that were written before the call.
+// Settle waits until the common stream has all heads that were written before the call. If ctx ends
+// first, the error names the members whose heads are missing.
 func Settle(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
 		return err
 	}
 	var wait backoff
+	var lagging []string
 	begin, err := o.follow(ctx)
 	for now := begin; err == nil; now, err = o.follow(ctx) {
-		missing := false
-		for member, p := range now {
-			missing = missing || p.Taken < begin[member].Written
-		}
-		if !missing {
+		lagging = slices.DeleteFunc(slices.Sorted(maps.Keys(now)), func(member string) bool {
+			return now[member].Taken >= begin[member].Written
+		})
+		if len(lagging) == 0 {
 			return nil
 		}
 		wait.pause(ctx)
+	}
+	if len(lagging) > 0 && ctx.Err() != nil { // err names whichever stream was being polled
+		return fmt.Errorf("waiting for the heads of %s: %w", strings.Join(lagging, ", "), ctx.Err())
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
@@ -175,6 +176,20 @@ func TestUncopyableHeadBlocksOnlyItsWriter(t *testing.T) {
 			exchangeHeads(t, s, 10)
 			if all, err := jet.Follow(t.Context(), operator, s.Log()); err != nil || all["bob"] != c.want {
 				t.Errorf("bob's heads: %+v, %v, want %+v", all["bob"], err, c.want)
+			}
+			if c.want.Missing() == 0 {
+				return
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			defer cancel()
+			err = jet.Settle(ctx, operator, s.Log())
+			if !errors.Is(err, context.DeadlineExceeded) {
+				t.Fatalf("Settle: %v, want a timeout", err)
+			}
+			for _, name := range s.Log().Members {
+				if named := strings.Contains(err.Error(), name); named != (name == "bob") {
+					t.Errorf("Settle: %v, want only bob to be named", err)
+				}
 			}
 		})
 	}

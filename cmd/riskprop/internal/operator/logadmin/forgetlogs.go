@@ -126,7 +126,8 @@ func (f *forgetter) saveIfReleased(ctx context.Context, log config.Log, stored j
 	settle, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	if err := jet.Settle(settle, f.connection, jet.LogConfig{Name: log.Name, Members: members}); err != nil {
-		return fmt.Errorf("its common stream is missing heads: run riskprop log watch and log check: %w", err)
+		return fmt.Errorf("its common stream is missing heads: %w: run riskprop log watch and log check; "+
+			"if that does not help, see docs/retention.md#a-head-that-cannot-be-copied", err)
 	}
 	live := f.handle.Sibling(log.Name)
 	found, err := f.readFirstHeads(ctx, live, log.Name, f.stillMembers(members), f.months)
