@@ -238,3 +238,29 @@ func TestTrialInAnotherDomainIsNotCalledDeleted(t *testing.T) {
 		t.Errorf("got %v, want the domain that answered", err)
 	}
 }
+
+// An empty message with a status header counts as no record, also when a leaf forwards it.
+func TestStoredStatusBehindALeaf(t *testing.T) {
+	t.Parallel()
+	s := newLeafSite(t, 1, toHub+anybody, "")
+	log := s.open(jet.Config{RetryFor: 5 * time.Second})
+	nc, err := nats.Connect(s.hub[0].ClientURL())
+	s.must(err)
+	defer nc.Close()
+	for round, status := range []string{"503", "408", "100"} {
+		part := fmt.Sprintf("risk.s.keygen.%d.all.a.0", round+1)
+		head := strings.TrimSuffix(part, "0") + "head"
+		for prefix, record := range map[string]string{jet.PartsPrefix: part, jet.HeadsPrefix: head} {
+			m := &nats.Msg{Subject: prefix + leafLog.Name + "." + record, Header: nats.Header{"Status": {status}}}
+			_, err := nc.RequestMsg(m, 10*time.Second)
+			s.must(err)
+			if _, err := log.Get(t.Context(), record); !errors.Is(err, bus.ErrNone) {
+				t.Errorf("status %s: %v, want ErrNone", status, err)
+			}
+		}
+	}
+	s.must(log.Append(t.Context(), leafHead, []byte("x")))
+	if subjects, err := collect(t, log).await(1); err != nil || subjects[0] != leafHead {
+		t.Errorf("read %q, %v, want %s", subjects, err, leafHead)
+	}
+}
