@@ -56,9 +56,10 @@
 //
 // The following risks remain:
 //
-//   - nats-server 2.15 fails to reject some forged headers in members' messages. In a cluster, a
-//     member can exploit this to fill another member's slot or to hide heads from all readers. On a
-//     single server, it can make the common stream copy heads again at every restart, or stop
+//   - nats-server 2.15 fails to reject some forged headers in members' messages. A member can
+//     exploit this to shut JetStream down on every server that holds the log, again at every
+//     restart. In a cluster, it can also fill another member's slot or hide heads from all readers.
+//     On a single server, it can make the common stream copy heads again at every restart, or stop
 //     copying another member's heads; jet.Watch repairs the latter. The forged message stays in the
 //     log under its writer's name.
 //   - Pings and rejected subscriptions are not limited.

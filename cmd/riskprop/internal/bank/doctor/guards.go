@@ -28,8 +28,8 @@ type guardCheck struct {
 	unrecorded []string // sessions in which the bank has sent scores, and that have no record of it
 }
 
-// checkGuardFiles warns if the state folder is missing a watermark or a record of sent scores, as it can
-// be after a restore. It skips the months that riskprop forget has deleted.
+// checkGuardFiles warns if the state folder is missing a watermark or a record of sent scores, as
+// it can be after a restore. It skips the months that riskprop forget has deleted.
 func (c *checker) checkGuardFiles(ctx context.Context, handle *jet.Log) {
 	s := &guardCheck{checker: c}
 	if err := s.readLogs(ctx, handle); err != nil {
