@@ -132,7 +132,8 @@ func TestInvalidSubjectOfLastHead(t *testing.T) {
 	defer cancel()
 	operator := dialOperator(t, s)
 	for range 3 { // the second call of Retake deletes the first copy
-		if err := errors.Join(jet.Settle(ctx, operator, s.Log()), jet.Retake(ctx, operator, s.Log(), "bob")); err != nil {
+		err := errors.Join(jet.Settle(ctx, operator, s.Log()), jet.Retake(ctx, operator, s.Log(), "bob"))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

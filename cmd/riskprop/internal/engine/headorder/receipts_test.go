@@ -120,7 +120,8 @@ func TestOwnHeadsSwapped(t *testing.T) {
 	s := testbed.NewSessions(t)
 	sign(t, s, bobsHead(0), schema.Head{})
 	first := s.Log.Records[bobsHead(0).Subject()]
-	sign(t, s, bobsHead(1), schema.Head{Transcript: schema.NextTranscript([32]byte{}, 0, [][32]byte{sha256.Sum256(first)})})
+	transcript := schema.NextTranscript([32]byte{}, 0, [][32]byte{sha256.Sum256(first)})
+	sign(t, s, bobsHead(1), schema.Head{Transcript: transcript})
 	order := headorder.New(s.Consortium.Roster())
 	for _, subject := range slices.Backward(s.Log.Heads) {
 		order.Add(bus.Record{Subject: subject, Data: s.Log.Records[subject]})

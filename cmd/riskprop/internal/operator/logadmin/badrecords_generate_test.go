@@ -34,7 +34,8 @@ func (v *vandal) records() []rawRecord {
 		records = []rawRecord{v.noise()}
 	}
 	if v.IntN(8) == 0 { // the first message, which may be a listed part, looks like a reply of the server
-		records[0].headers = "NATS/1.0\r\nStatus: " + pick(v, "503", "503", "408", "100") + "\r\n" + pick(v, "\r\n", "\r\n\r\n")
+		status := pick(v, "503", "503", "408", "100")
+		records[0].headers = "NATS/1.0\r\nStatus: " + status + "\r\n" + pick(v, "\r\n", "\r\n\r\n")
 		records[0].data = nil
 	}
 	return records
@@ -79,14 +80,16 @@ func (v *vandal) headers() string {
 	if v.IntN(4) == 0 {
 		return ""
 	}
-	block := pick(v, "NATS/1.0", "NATS/1.0", "NATS/1.0", "NATS/1.0 503", "NATS/1.0 100 Idle Heartbeat", "HTTP/1.1") + "\r\n"
+	block := pick(v, "NATS/1.0", "NATS/1.0", "NATS/1.0", "NATS/1.0 503", "NATS/1.0 100 Idle Heartbeat", "HTTP/1.1")
+	block += "\r\n"
 	for range 1 + v.IntN(3) {
 		block += pick(v,
 			"Status: "+pick(v, "503", "503", "408", "404", "409", "100", "204", "x"),
 			"Description: Consumer Deleted",
 			"Nats-Subject: heads.RISK."+pick(v, pick(v, v.heads...).Subject, "risk.none.keygen.0.all.bob.head", ">"),
 			"Nats-Sequence: "+pick(v, "0", "-1", "18446744073709551615"),
-			"Nats-Stream: RISK-HEADS-alice", "Nats-Time-Stamp: never", "Nats-Last-Stream: 99999", "Nats-Last-Consumer: 99999",
+			"Nats-Stream: RISK-HEADS-alice", "Nats-Time-Stamp: never",
+			"Nats-Last-Stream: 99999", "Nats-Last-Consumer: 99999",
 			"Nats-Consumer-Stalled: $JS.API.STREAM.DELETE.RISK", "Nats-TTL: 1s", "Nats-Expected-Stream: RISK-HEADS-bob",
 			"X: "+strings.Repeat("x", 20_000), "no colon", "\xff: \x00", "",
 		) + "\r\n"
@@ -126,7 +129,8 @@ func (v *vandal) signed() (records []rawRecord) {
 	stored := rawRecord{jet.HeadsPrefix + "RISK." + at.Subject(), v.headers(), schema.SignHead(at, head, v.key)}
 	if v.IntN(8) == 0 { // only a header names the subject that was signed
 		stored.headers = "NATS/1.0\r\nNats-Subject: " + stored.subject + "\r\n\r\n"
-		stored.subject = fmt.Sprintf("heads.RISK.risk.%s.%s.%d.all.bob.head", at.Session, pick(v, "x", "\xff"), v.Uint32())
+		stored.subject = fmt.Sprintf("heads.RISK.risk.%s.%s.%d.all.bob.head",
+			at.Session, pick(v, "x", "\xff"), v.Uint32())
 	}
 	return append(records, stored)
 }

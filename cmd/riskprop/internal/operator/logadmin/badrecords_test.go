@@ -80,8 +80,10 @@ func newVandalSite(t *testing.T, servers int) *vandalSite {
 		"--max-store="+clitest.MaxStore)
 	s.write("template.yaml", "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 256\n"+
 		"periods: 1\niterations: 1\ndelta: 0.5\n")
-	s.write("mapping.yaml", "version: 1\naccounts: {id: account, score: score}\ntime: {layout: YYYY-MM-DD, period: month}\n"+
-		"transactions: {source: payer, source_bank: from, destination: payee, destination_bank: to, amount: amount, time: date}\n")
+	s.write("mapping.yaml", "version: 1\naccounts: {id: account, score: score}\n"+
+		"time: {layout: YYYY-MM-DD, period: month}\n"+
+		"transactions: {source: payer, source_bank: from, destination: payee, "+
+		"destination_bank: to, amount: amount, time: date}\n")
 	v, err := new(config.Invitation).Amend(config.Amendment{From: s.first, Consortium: s.site.Consortium,
 		Servers: []string{"nats://127.0.0.1:1"}, Session: s.path("template.yaml")})
 	s.must(err)
@@ -127,7 +129,8 @@ func (s *vandalSite) export(bank, month string, banks []string) {
 	payments := "date,payer,from,payee,to,amount\n"
 	for _, other := range banks {
 		if other != bank {
-			payments += fmt.Sprintf("%s-15,%s1,%[2]s,%[3]s1,%[3]s,50\n%[1]s-16,%[3]s1,%[3]s,%[2]s1,%[2]s,50\n", month, bank, other)
+			payments += fmt.Sprintf("%s-15,%s1,%[2]s,%[3]s1,%[3]s,50\n%[1]s-16,%[3]s1,%[3]s,%[2]s1,%[2]s,50\n",
+				month, bank, other)
 		}
 	}
 	s.write(dir+"/payments.csv", payments)

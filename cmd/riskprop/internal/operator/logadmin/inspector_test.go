@@ -45,10 +45,12 @@ func accepted(head bus.Record) []bus.Record {
 	at, _ := schema.ParseSubject(head.Subject)
 	decoded, _ := schema.DecodeHead(head.Data)
 	at.From = "bob"
-	own := bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, schema.Head{Transcript: decoded.Transcript}, testKey(0, 1))}
+	signed := schema.SignHead(at, schema.Head{Transcript: decoded.Transcript}, testKey(0, 1))
+	own := bus.Record{Subject: at.Subject(), Data: signed}
 	next := schema.NextTranscript(decoded.Transcript, 0, [][32]byte{sha256.Sum256(head.Data), sha256.Sum256(own.Data)})
 	at.Round++
-	return []bus.Record{head, own, {Subject: at.Subject(), Data: schema.SignHead(at, schema.Head{Transcript: next}, testKey(0, 1))}}
+	signed = schema.SignHead(at, schema.Head{Transcript: next}, testKey(0, 1))
+	return []bus.Record{head, own, {Subject: at.Subject(), Data: signed}}
 }
 
 // inspectStreams feeds streams to x: the common stream, then member's heads, then member's parts.
@@ -193,7 +195,8 @@ func TestInspectorJudgesBroadcasts(t *testing.T) {
 		inspectStreams(t, x, "alice", time.Time{}, common, heads, parts)
 		err := x.finish("the log")
 		counted := x.problems == c.problems && x.ignored == c.ignored
-		if !counted || errors.Is(err, ErrDamaged) != (c.problems > 0) || (stderr.Len() > 0) != (c.problems+c.ignored > 0) {
+		warned := stderr.Len() > 0
+		if !counted || errors.Is(err, ErrDamaged) != (c.problems > 0) || warned != (c.problems+c.ignored > 0) {
 			t.Errorf("%+v: %d problems, %d ignored, %v: %s", c, x.problems, x.ignored, err, &stderr)
 		}
 	}
@@ -204,10 +207,12 @@ func TestInspectorNeedsTwoWitnesses(t *testing.T) {
 	roster, _ := testRoster(t, 0)
 	var common []bus.Record
 	for i, name := range []string{"alice", "bob"} {
-		at := schema.Slot{Session: "s", Proto: schema.Propagate, Round: 1, To: schema.All, From: name, Part: schema.HeadPart}
+		at := schema.Slot{Session: "s", Proto: schema.Propagate, Round: 1, To: schema.All, From: name,
+			Part: schema.HeadPart}
 		head := schema.Head{Parts: []schema.Ref{schema.NewRef("charlie", []byte("x"))}}
 		common = append(common, bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, testKey(0, i))})
-		x := newInspector(ui.New(io.Discard, io.Discard, func(error) {}), &report{Log: "RISK"}, []*schema.Roster{roster})
+		silent := ui.New(io.Discard, io.Discard, func(error) {})
+		x := newInspector(silent, &report{Log: "RISK"}, []*schema.Roster{roster})
 		inspectStreams(t, x, "alice", time.Time{}, common, common[:1], nil)
 		if err := x.finish("the log"); x.lost != i || (err != nil) != (i > 0) {
 			t.Errorf("%d witnesses: %d lost, %v", i+1, x.lost, err)

@@ -15,8 +15,8 @@ import (
 // partCheck compares the members' parts with the heads that list them, one member at a time.
 type partCheck struct {
 	listed map[string]listedPart // the current member's parts that are yet to be found intact, by subject
-	// lastRound maps each session that may withhold broadcasts to the current member's latest round,
-	// ignoring aborts.
+	// lastRound maps each session that may withhold broadcasts to the current member's latest
+	// round, ignoring aborts.
 	lastRound map[string]int
 
 	faulty  map[string]listedPart // the missing or changed parts of all earlier members, by subject
