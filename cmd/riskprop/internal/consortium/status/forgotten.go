@@ -13,15 +13,21 @@ import (
 // withForgotten returns v with updated advice if the month's run is waiting for a bank that may
 // never take part. The local party knows whether it has already finished the month or deleted it
 // with riskprop forget. For other banks, the only sign is that they have consented to deleting the
-// log.
-func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (month.View, error) {
+// log. cache holds the consents by log name, so that a caller with many months reads each log once.
+func (r *run) withForgotten(
+	ctx context.Context, log bus.Log, v month.View, cache map[string]consents,
+) (month.View, error) {
 	if v.Phase != month.PhaseWaiting {
 		return v, nil
 	}
 	if _, scores, err := r.party.Results(v.Month); err == nil && filepath.Base(scores) == v.Session {
 		return r.withLostSession(v), nil
 	}
-	released, err := r.released(ctx, log, v.Month)
+	var err error
+	name := r.party.LogOf(v.Month)
+	if cache[name] == nil {
+		cache[name], err = r.readConsents(ctx, log, name)
+	}
 	forgotten, _ := r.party.Forgotten() // the monthly and doctor commands report this error
 	remedy := "the operator must run riskprop invite --repeat " + v.Month + " without it"
 	v.Banks = slices.Clone(v.Banks)
@@ -30,7 +36,7 @@ func (r *run) withForgotten(ctx context.Context, log bus.Log, v month.View) (mon
 		case !bank.Awaited:
 		case bank.Name == r.party.Name && forgotten.Has(v.Month):
 			v.Banks[i].Action = "has forgotten the month: " + remedy
-		case released[bank.Name]:
+		case cache[name].released(bank.Name, v.Month):
 			v.Banks[i].Action = "has released the log: if it has forgotten the month, " + remedy
 		}
 	}
@@ -50,27 +56,38 @@ func (r *run) withLostSession(v month.View) month.View {
 	return v
 }
 
-// released returns the banks that have consented to deleting the named month's log. It excludes a
-// bank that has since published a [schema.MonthEvent] for that month.
-func (r *run) released(ctx context.Context, log bus.Log, name string) (map[string]bool, error) {
+// consents maps each bank that has consented to deleting a log to the months for which it has since
+// published a [schema.MonthEvent].
+type consents map[string]map[string]bool
+
+// released reports whether bank has consented, and has not resumed the named month since.
+func (c consents) released(bank, name string) bool { return c[bank] != nil && !c[bank][name] }
+
+// readConsents returns the consents to deleting log, which has the given name.
+func (r *run) readConsents(ctx context.Context, log bus.Log, name string) (consents, error) {
 	var rosters []*schema.Roster
 	for _, c := range r.known.All() {
 		rosters = append(rosters, c.Roster())
 	}
-	consent := schema.Note{Topic: schema.NoteRetire, Name: r.party.LogOf(name)}
-	released := make(map[string]bool)
+	consent := schema.Note{Topic: schema.NoteRetire, Name: name}
+	found := make(consents)
 	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(head bus.Record) error {
 		slot, _ := schema.ParseSubject(head.Subject) // OpenAny validates the subject and head below
 		claimed, _ := schema.DecodeHead(head.Data)
-		consents := claimed.Note != nil && *claimed.Note == consent
-		resumes := released[slot.From] && claimed.Month != nil && claimed.Month.Month == name
-		if !consents && !resumes {
+		isConsent := claimed.Note != nil && *claimed.Note == consent
+		resumes := found[slot.From] != nil && claimed.Month != nil
+		if !isConsent && !resumes {
 			return nil
 		}
-		if _, err := schema.OpenAny(head.Subject, head.Data, rosters); err == nil {
-			released[slot.From] = consents
+		if _, err := schema.OpenAny(head.Subject, head.Data, rosters); err != nil {
+			return nil
+		}
+		if isConsent {
+			found[slot.From] = make(map[string]bool)
+		} else {
+			found[slot.From][claimed.Month.Month] = true
 		}
 		return nil
 	})
-	return released, err
+	return found, err
 }
