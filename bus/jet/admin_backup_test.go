@@ -178,7 +178,8 @@ func TestReadSnapshotRejectsInvalidInput(t *testing.T) {
 		"another log's":      {heads, edit("heads.RISK.", "heads.RISC."), "does not belong to this stream"},
 		"of the common one":  {stream, string(plain), ""},
 		"an endless subject": {heads, string(plain[:8]) + "\xff\xff\xff\xff\x7f\x00\x00\x00\x00x", "invalid archive"},
-		"a long subject":     {heads, string(plain[:len(plain)-5]) + "\x88\x27\x04\x00\x00\x00" + strings.Repeat("x", 5000), "name is too long (5000 bytes)"},
+		"a long subject": {heads, string(plain[:len(plain)-5]) + "\xf0\xa2\x04\x04\x00\x00\x00" +
+			strings.Repeat("x", 70_000), "name is too long (70000 bytes)"},
 	} {
 		var data bytes.Buffer
 		w := s2.NewWriter(&data)
