@@ -155,12 +155,13 @@ func (c *checker) checkLine(ctx context.Context, l *watchedLog) {
 //
 // A missing part causes only a warning unless another member has read it, since its sender may
 // never have written it. In a key generation, and from protocol 6 on, a sender may publish a
-// broadcast later than the head that lists it. In such sessions, broadcasts are checked only once a
-// later round has begun.
+// broadcast later than the head that lists it. In such sessions, broadcasts are checked only once
+// their sender has begun a later round.
 func (l *logCheck) checkLatest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
-	reached := make(map[string]int) // highest round seen in each session
+	type seat struct{ session, sender string }
+	reached := make(map[seat]int) // highest round seen
 	var confirmed, unconfirmed []string
 	for _, head := range slices.Backward(l.latest) {
 		event, err := schema.Open(head.Subject, head.Data, l.roster)
@@ -168,17 +169,18 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 			continue
 		}
 		at := event.Slot
+		s := seat{at.Session, at.From}
 		if event.Head.Abort == nil {
-			reached[at.Session] = max(reached[at.Session], at.Round)
+			reached[s] = max(reached[s], at.Round)
 		}
-		published := !headorder.Withholds(event) || at.Round < reached[at.Session]
+		published := !headorder.Withholds(event) || at.Round < reached[s]
 		confirmed = append(confirmed, head.Subject)
 		for slot := range event.Listed() {
 			switch {
-			case slot.To != l.id.Name && slot.To != schema.All:
+			case slot.To != l.id.Name && (slot.To != schema.All || !published):
 			case l.receipts.Confirm(head.Subject, slot):
 				confirmed = append(confirmed, slot.Subject())
-			case slot.To == l.id.Name || published:
+			default:
 				unconfirmed = append(unconfirmed, slot.Subject())
 			}
 		}

@@ -257,7 +257,8 @@ func (x *inspector) judgeParts() {
 	for _, subject := range slices.Sorted(maps.Keys(x.parts.faulty)) {
 		part := x.parts.faulty[subject]
 		slot, _ := schema.ParseSubject(subject) // cannot fail: subject came from Slot.Subject
-		confirmed := part.saved || receipts.Confirm(part.head, slot)
+		// An honest sender may be withholding the part, so another member's receipt can be false.
+		confirmed := part.saved || (!part.withheld && receipts.Confirm(part.head, slot))
 		switch {
 		case confirmed && part.changed:
 			x.problem("%s does not match what its sender signed", subject)

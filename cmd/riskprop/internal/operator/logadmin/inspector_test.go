@@ -161,7 +161,8 @@ func TestInspectorIgnoresUnsignedHeads(t *testing.T) {
 }
 
 // A missing or changed part that only its sender vouches for causes a warning. There is none for a
-// broadcast of a key generation, which the sender may withhold until its next round.
+// broadcast of a key generation, which the sender may withhold until its next round, whatever
+// another member claims to have read.
 func TestInspectorJudgesBroadcasts(t *testing.T) {
 	roster, key := testRoster(t, 0)
 	for _, c := range []struct {
@@ -172,7 +173,8 @@ func TestInspectorJudgesBroadcasts(t *testing.T) {
 		{proto: schema.Keygen},
 		{proto: schema.Keygen, next: true, ignored: 1},
 		{proto: schema.Keygen, changed: true, ignored: 1},
-		{proto: schema.Keygen, accepted: true, problems: 1},
+		{proto: schema.Keygen, accepted: true},
+		{proto: schema.Keygen, next: true, accepted: true, problems: 1},
 		{proto: schema.Propagate, ignored: 1},
 		{proto: schema.Propagate, accepted: true, problems: 1},
 	} {
@@ -184,7 +186,7 @@ func TestInspectorJudgesBroadcasts(t *testing.T) {
 		}
 		common := heads
 		if c.accepted {
-			common = accepted(heads[0])
+			common = append(accepted(heads[0]), heads[1:]...)
 		}
 		var parts []bus.Record
 		if c.changed {

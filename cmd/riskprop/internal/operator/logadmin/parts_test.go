@@ -1,6 +1,7 @@
 package logadmin_test
 
 import (
+	"crypto/sha256"
 	"os"
 	"strings"
 	"testing"
@@ -56,6 +57,38 @@ func TestMissingPartWithoutReceipt(t *testing.T) {
 	s.lose("store")
 	s.log(cli.StatusEnded, "restore", "--from=backups")
 	s.log(cli.StatusOK, "restore", "--from="+s.backups()[1])
+}
+
+// alice withholds her broadcast until all heads have arrived. bob's claim that the round is complete
+// must not make that part count as lost.
+func TestFalseReceiptForAWithheldPart(t *testing.T) {
+	t.Parallel()
+	s := newSite(t).start()
+	s.Configure("oscar")
+	sign := func(name string, round int, head schema.Head) [32]byte {
+		s.Configure(name)
+		at := schema.Slot{Session: "s", Proto: schema.Keygen, Round: round, To: schema.All, From: name,
+			Part: schema.HeadPart}
+		data := schema.SignHead(at, head, clitest.SigningKey(t, name))
+		s.must(s.openAs(name).Append(t.Context(), at.Subject(), data))
+		s.Settle()
+		return sha256.Sum256(data)
+	}
+	digests := [][32]byte{
+		sign("alice", 0, schema.Head{Parts: []schema.Ref{schema.NewRef(schema.All, []byte("x"))}}),
+		sign("bob", 0, schema.Head{}),
+		sign("charlie", 0, schema.Head{}),
+	}
+	sign("bob", 1, schema.Head{Transcript: schema.NextTranscript([32]byte{}, 0, digests)})
+	for _, got := range []clitest.Outcome{
+		s.run("doctor", "--config=charlie.yaml"),
+		s.run("log", "check", "--config=oscar.yaml"),
+		s.run("log", "backup", "--config=oscar.yaml", "--out=backups"),
+	} {
+		if got.Status != cli.StatusOK || strings.Contains(got.Stdout+got.Stderr, "all.alice.0") {
+			t.Errorf("want no complaint about alice's part: %+v", got)
+		}
+	}
 }
 
 // A restore that rebuilds the common stream omits its invalid records. The restored log must still
