@@ -14,7 +14,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
-	"strings"
 
 	"riskprop/bus"
 	"riskprop/schema"
@@ -29,6 +28,7 @@ type Order struct {
 	last    map[string]int  // index in heads of each sender's latest head
 	rounds  map[roundID]*round
 	pages   map[[32]byte]int // index in heads of each page, by digest
+	aborted map[seat]bool    // members that have left a session through an abort
 
 	// members maps each session to the sorted names of the senders in its first round. The rosters
 	// cannot supply these names, since a roster may include members that joined after the session.
@@ -77,7 +77,7 @@ type vote struct {
 func New(rosters ...*schema.Roster) *Order {
 	return &Order{rosters: rosters, seen: make(map[string]bool), last: make(map[string]int),
 		rounds: make(map[roundID]*round), members: make(map[string][]string),
-		pages: make(map[[32]byte]int), proposals: make(map[proposal]map[string]int)}
+		aborted: make(map[seat]bool), pages: make(map[[32]byte]int), proposals: make(map[proposal]map[string]int)}
 }
 
 // Add appends a head, and reports whether its subject is new. Like a reader of the log, it ignores
@@ -115,7 +115,9 @@ func (o *Order) classify(id roundID, event schema.Event) {
 	switch _, twice := r.heads[sender]; {
 	case event.Head.Month != nil:
 		o.propose(sender, event.Head.Month)
+	case o.aborted[seat{id.session, sender}]: // readers ignore the later records of such a member
 	case event.Head.Abort != nil:
+		o.aborted[seat{id.session, sender}] = true
 		r.aborted = append(r.aborted, sender)
 	case event.Head.Kind == schema.Page:
 		o.pages[sha256.Sum256(event.Raw)] = len(o.heads)
@@ -143,44 +145,6 @@ func (o *Order) headsWithout(id roundID, absent []string) (heads []int, next rou
 		}
 	}
 	return heads, roundID{id.session, schema.NextTranscript(id.transcript, number, digests)}
-}
-
-// dependencies returns, for each head, the sorted indexes of the heads that must precede it:
-//
-//   - its sender's previous head
-//   - the previous round's heads, which its transcript hashes, and the votes that ended that round
-//   - for a vote, the heads of members that neither aborted nor are listed as absent
-//   - for a first-round head of an attempt that excludes members, the proposals that fixed its
-//     roster
-func (o *Order) dependencies() [][]int {
-	needs, before := make([][]int, len(o.heads)), o.excludeAbsent()
-	for id, r := range o.rounds {
-		heads, next := o.headsWithout(id, nil)
-		before[next] = heads
-		agreeing := make(map[string][]int) // votes grouped by their list of absent members
-		for _, v := range r.votes {
-			if o.isLeftOut(v.head) {
-				continue
-			}
-			needs[v.head], _ = o.headsWithout(id, slices.Concat(v.absent, r.aborted))
-			list := strings.Join(v.absent, ",")
-			agreeing[list] = append(agreeing[list], v.head)
-			if len(agreeing[list]) == len(o.members[id.session])/2+1 {
-				heads, next := o.headsWithout(id, v.absent)
-				before[next] = append(heads, agreeing[list]...)
-			}
-		}
-	}
-	for i, h := range o.heads {
-		if !o.isLeftOut(i) {
-			needs[i] = append(needs[i], before[h.id]...)
-		}
-		if h.previous >= 0 {
-			needs[i] = append(needs[i], h.previous)
-		}
-		slices.Sort(needs[i])
-	}
-	return needs
 }
 
 // firstEarly finds the first head that comes before one of its dependencies, and returns the
