@@ -95,11 +95,25 @@ func reportScores(u *ui.UI, r *convert.Result, trained models) {
 		}
 		u.Say("Initial scores come from %s. Ids matched: %d of %d. Other accounts %s.",
 			source, list.Matched, list.IDs, others)
+		reportAtZero(u, list, trained)
 	case r.ScoreColumn != "":
 		u.Say("Initial scores come from %s.", column)
 	case r.Scored:
 		u.Say("Initial scores come from cash deposits. To supply your own, use --scores FILE.")
 	}
+}
+
+// reportAtZero counts the listed accounts that a column of list leaves at 0, if there are any.
+func reportAtZero(u *ui.UI, list *convert.ScoreList, trained models) {
+	if list.AtZero == 0 {
+		return
+	}
+	exception := ""
+	if trained.count() > 0 {
+		exception = ", unless a model scores them like the other accounts"
+	}
+	u.Say("The column %s leaves %d of %s at 0%s.",
+		list.Column, list.AtZero, human.Count(list.Matched, "matched account"), exception)
 }
 
 // reportLeftOut prints the number of rows skipped for each reason, and returns the counts by JSON

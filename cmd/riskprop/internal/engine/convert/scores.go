@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
 	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -45,7 +46,7 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 		return nil
 	}
 	r.row = &cursor{Table: table, layout: new(layout), blanks: make(cellCache), problems: problems}
-	if err := r.begin(job.Log); err != nil {
+	if err := r.begin(ctx, job.Log); err != nil {
 		problems.Add(err)
 		return table.Close()
 	}
@@ -54,7 +55,8 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 	err = s.scanList(ctx, r.add)
 	s.warnOfNotes()
 	if problems.Count == 0 {
-		r.review(job.Log)
+		r.reviewColumn(job.Log)
+		r.reviewIDs(job.Log)
 	}
 	return errors.Join(err, table.Close())
 }
@@ -71,13 +73,18 @@ type scoreReader struct {
 	hasUnused bool // the list has a column without a role
 	hasValues bool // the column of flags has a cell that is not empty
 
+	// onlyMarks is set while the score column can be read as marks: its name allows that, and every
+	// score so far is 0 or 1. overruled counts the rows that differ from an earlier one meanwhile.
+	onlyMarks bool
+	overruled tally
+
 	unknown    map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
 	unmatched  tally                           // counts the accounts in unknown
 	folderless tally                           // counts listed accounts at banks that get no folder
 }
 
 // begin reads the first row, locates the columns, and adds the row.
-func (r *scoreReader) begin(log Logger) error {
+func (r *scoreReader) begin(ctx context.Context, log Logger) error {
 	row := r.row
 	row.IsData = func(cells []string) bool { // an account may be named Total
 		isNamedLikeTotal := func(text string) bool { return tabular.IsCaption(text) && r.finder.has(text) }
@@ -89,11 +96,15 @@ func (r *scoreReader) begin(log Logger) error {
 	} else if err != nil {
 		return err
 	}
-	layout, err := sniff.DescribeScoreList(row.Table, r.finder.has, r.finder.hasBank)
+	layout, err := sniff.DescribeScoreList(row.Table, sniff.Accounts{
+		Has: r.finder.has, HasBank: r.finder.hasBank,
+		MostAreListed: func(fields []int) bool { return r.listsMostAccounts(ctx, fields) },
+	})
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", row.Name, row.HeaderLine, err)
 	}
 	fields := layout.Fields
+	r.list.HasBanks = fields[columns.ListBank] >= 0
 	if r.banks.numSynthetic > 0 { // the payments name no banks to compare with
 		fields[columns.ListBank] = -1
 	}
@@ -108,6 +119,7 @@ func (r *scoreReader) begin(log Logger) error {
 	}
 	r.list.Column = row.Names[columns.ListScore]
 	r.flags = layout.Flags
+	r.onlyMarks = layout.MayBeFlags
 	r.hasUnused = unused != nil
 	if layout.Guesses != nil {
 		second := "score"
@@ -130,7 +142,8 @@ func (r *scoreReader) begin(log Logger) error {
 	return nil
 }
 
-// add records the score in the current row. An account may have several rows, if they agree.
+// add records the score in the current row. An account may have several rows. Its scores must then
+// agree, whereas a single mark makes it a suspect.
 func (r *scoreReader) add() {
 	row := r.row
 	name := ledger.Endpoint{ID: cell.CanonicalID(row.id(columns.ListID))}
@@ -159,11 +172,19 @@ func (r *scoreReader) add() {
 		}
 		given = r.unknown[name]
 	}
+	value := scoreValue(score)
+	r.onlyMarks = r.onlyMarks && (value == 0 || value == 1)
 	switch {
 	case given.line == 0:
 		*given = givenScore{score, row.Line}
 		r.count(account, name)
-	case scoreValue(given.score) != scoreValue(score):
+	case scoreValue(given.score) == value:
+	case r.onlyMarks:
+		r.overruled.addValue(row, row.text(columns.ListID))
+		if value == 1 {
+			*given = givenScore{score, row.Line}
+		}
+	default:
 		row.fail(columns.ListScore, fmt.Sprintf("line %d gives the account %s the score %s (keep only one row)",
 			given.line, ledger.Quote(row.text(columns.ListID)), given.score))
 	}
@@ -214,12 +235,17 @@ func (l *scoreList) suspectsAt(bank uint32, accounts *accountTable) (ids []strin
 	return ids
 }
 
+// hasFolder reports whether the account with the given index is written to a folder.
+func (r *scoreReader) hasFolder(account uint32) bool {
+	return account != 0 && slices.Contains(r.written, r.finder.accounts.bankAt[account])
+}
+
 // count counts the account that the current row names. Its index is 0 if it was not found.
 func (r *scoreReader) count(account uint32, name ledger.Endpoint) {
 	r.list.IDs++
 	missed := &r.unmatched
 	if account != 0 {
-		if slices.Contains(r.written, r.finder.accounts.bankAt[account]) {
+		if r.hasFolder(account) {
 			r.list.Matched++
 			return
 		}
@@ -235,13 +261,32 @@ func (r *scoreReader) count(account uint32, name ledger.Endpoint) {
 	}
 }
 
-// review warns about listed accounts whose scores are not written, or records a problem if that is
-// true of all of them.
-func (r *scoreReader) review(log Logger) {
-	if r.flags && !r.hasValues { // the list is longer than the sample, or the column would be unused
-		r.row.problems.Addf("%s: the column %s is empty: mark the suspects in it with 1, "+
-			"or remove it if all accounts are suspects", r.row.Name, r.list.Column)
+// reviewColumn counts the accounts that the score column leaves at 0, and reports the faults that
+// show only once the whole column has been read.
+func (r *scoreReader) reviewColumn(log Logger) {
+	list, problems := r.list, r.row.problems
+	for account, given := range list.byAccount {
+		if given.line > 0 && scoreValue(given.score) == 0 && r.hasFolder(uint32(account)) {
+			list.AtZero++
+		}
 	}
+	switch {
+	case r.flags && !r.hasValues: // the list is longer than the sample, or the column would be unused
+		problems.Addf("%s: the column %s is empty: mark the suspects in it with 1, "+
+			"or remove it if all accounts are suspects", list.File, list.Column)
+	case !r.onlyMarks && r.overruled.count > 0:
+		problems.Addf("%s: the column %s gives this account two different scores: keep only one row",
+			r.overruled.first, list.Column)
+	case r.onlyMarks && !r.flags && list.AtZero > 0:
+		log.Warn("%s: the column %s has only 0 and 1, and is taken for scores, which leaves %s at 0: "+
+			"if it marks the suspects, name it suspect; if all accounts are suspects, remove it",
+			list.File, list.Column, human.Count(list.AtZero, "listed account"))
+	}
+}
+
+// reviewIDs warns about listed accounts whose scores are not written, or records a problem if that
+// is true of all of them.
+func (r *scoreReader) reviewIDs(log Logger) {
 	where := "in the payments"
 	if r.banks.own != "" {
 		where = "among the accounts of " + r.banks.own

@@ -58,6 +58,15 @@ type Table struct {
 	sheets     []string       // worksheets that may contain rows of the table
 	progress   func() (done, all int)
 	closers    []io.Closer
+
+	file    *os.File // file and options are the arguments with which Reread opens the table again
+	options Options
+}
+
+// fileContent is an open file, or a second view of one.
+type fileContent interface {
+	io.ReadSeeker
+	io.ReaderAt
 }
 
 // Open opens the file at path and reads its header. Each key=value folder in path becomes a
@@ -67,9 +76,28 @@ func Open(path string, o Options) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{closers: []io.Closer{file}, progress: func() (int, int) { return position(file) }}
-	keys, values := partitions(path)
-	if err := t.open(file, o.withColumns(keys)); err != nil {
+	return newTable(file, file, o, file)
+}
+
+// Reread returns a second Table that reads t's file from the start, without moving t. The caller
+// must close it before t. Reread fails for a pipe.
+func (t *Table) Reread() (*Table, error) {
+	info, err := t.file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s cannot be read twice", t.file.Name())
+	}
+	return newTable(t.file, io.NewSectionReader(t.file, 0, info.Size()), t.options)
+}
+
+// newTable reads the header from content, which belongs to file. Closing the table closes closers,
+// and so does an error.
+func newTable(file *os.File, content fileContent, o Options, closers ...io.Closer) (*Table, error) {
+	t := &Table{file: file, options: o, closers: closers, progress: func() (int, int) { return position(file) }}
+	keys, values := partitions(file.Name())
+	if err := t.open(file.Name(), content, o.withColumns(keys)); err != nil {
 		return nil, errors.Join(err, t.Close())
 	}
 	t.Header = slices.Clone(t.Reader.Header)
@@ -126,7 +154,7 @@ func (t *Table) Notes() []string {
 	return notes
 }
 
-func (t *Table) open(file *os.File, o Options) error {
+func (t *Table) open(name string, file fileContent, o Options) error {
 	content, start, err := t.unpack(file)
 	switch {
 	case err != nil:
@@ -142,24 +170,24 @@ func (t *Table) open(file *os.File, o Options) error {
 		data, err = randomAccess(file, content, start)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", file.Name(), err)
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	switch t.Format {
 	case Parquet:
-		return t.openParquet(file.Name(), data, o)
+		return t.openParquet(name, data, o)
 	case XLSX:
-		return t.openXLSX(file.Name(), data, o)
+		return t.openXLSX(name, data, o)
 	}
 	o.Reopen = func() (io.Reader, error) { // returns an error for a pipe, which cannot be reread
 		again, _, err := t.unpack(io.NewSectionReader(file, 0, math.MaxInt64))
 		return again, err
 	}
-	t.Reader, err = tabular.NewReader(file.Name(), content, o.Options)
+	t.Reader, err = tabular.NewReader(name, content, o.Options)
 	return err
 }
 
 // randomAccess returns the file itself or, if it is compressed or a pipe, its content in memory.
-func randomAccess(file *os.File, content io.Reader, start []byte) (*io.SectionReader, error) {
+func randomAccess(file fileContent, content io.Reader, start []byte) (*io.SectionReader, error) {
 	const limit = 32 << 20
 	magic := make([]byte, 4)
 	if _, err := file.ReadAt(magic, 0); err == nil && bytes.HasPrefix(start, magic) {

@@ -17,10 +17,13 @@ const suspicionWords = `fraud(e|ulent|ster)?|launder(er|ing)?|suspect(ed)?|suspi
 
 // These functions test column names that tabular.Fold has normalized.
 var (
-	// namesSuspicion matches names in which a set flag can only mean a suspect, such as is_fraud.
+	// namesSuspicion matches names in which a set flag counts against the account. It is either a
+	// verdict, such as is_fraud, or a fact, such as sanctioned.
 	namesSuspicion = cell.Matcher(`^(is|ist|has|was)?(known|confirmed|aml)?(money)?(` + suspicionWords +
 		`|sar|str|aml|bad|hit|alert(ed)?|reported)(account|filed)?(fla?g|ind(icator)?|label|status|yn)?$|` +
 		`^(label|flag|target|class)$`)
+	// namesFact matches the facts among these names. An account can be a suspect without them.
+	namesFact = cell.Matcher(`criminal|(black|block|watch)list|sanctioned|hit|alert|reported|filed`)
 	// mentionsSuspicion also matches names whose meaning is unclear, such as fraud_checked.
 	mentionsSuspicion = cell.Matcher(suspicionWords + `|^(is|has)?(not?)?sar|^label`)
 	// deniesSuspicion matches names in which a set flag clears the account, such as not_fraud.
@@ -125,6 +128,12 @@ func (c *listColumn) rivals(id *listColumn, isAccount func(string) bool) bool {
 	accounts := slices.DeleteFunc(slices.Clone(c.values), func(text string) bool { return !isAccount(text) })
 	slices.Sort(accounts)
 	return 2*len(slices.Compact(accounts)) > len(c.values)
+}
+
+// isVerdict reports whether c's name judges the account, as is_fraud and not_fraud do, rather than
+// state a fact about it or merely mention a suspicion.
+func (c *listColumn) isVerdict() bool {
+	return (namesSuspicion(c.folded) || deniesSuspicion(c.folded)) && !namesFact(c.folded)
 }
 
 // marksSuspects reports whether c says which of the listed accounts are suspects.

@@ -38,16 +38,42 @@ type ScoreListLayout struct {
 	Fields  []int
 	Flags   bool     // the score column marks the suspects with values such as 1 and 0, or yes and no
 	Guesses []string // a description of each choice that the header does not confirm
+	// MayBeFlags is set if the score column's name does not say that it holds scores. If it has only
+	// 0 and 1, it then marks the suspects.
+	MayBeFlags bool
+}
+
+// Accounts describes the accounts of the payments that a list refers to.
+type Accounts struct {
+	Has, HasBank func(cell string) bool // report whether cell identifies an account, or a bank
+	// MostAreListed reports whether the whole list names too many of the accounts for all to be
+	// suspects. fields is like [ScoreListLayout.Fields].
+	MostAreListed func(fields []int) bool
 }
 
 // DescribeScoreList locates the columns of a list of suspects or scores. t must be at its first
-// row, and stays there. isAccount and isBank report whether a cell identifies an account or a bank
-// in the payments.
+// row, and stays there.
+//
+// Flags such as "sanctioned" select the suspects in a table of all customers, but only describe
+// them in a list of suspects. The name cannot tell the two apart, so the list's size decides.
+func DescribeScoreList(t *tables.Table, accounts Accounts) (ScoreListLayout, error) {
+	sample := sampleList(t)
+	layout, err := describeColumns(t, sample, accounts, true)
+	dependsOnSize := func(c *listColumn) bool { return !c.isVerdict() && (c.marksSuspects() || c.flagsSuspicion()) }
+	if slices.ContainsFunc(sample, dependsOnSize) && !accounts.MostAreListed(layout.Fields) {
+		return describeColumns(t, sample, accounts, false)
+	}
+	return layout, err
+}
+
+// describeColumns assigns roles to the columns of t in sample. listsMost says that t names most of
+// the accounts.
 //
 // Columns are chosen by name if possible. Otherwise the bank is recognized by its value, the id is
 // the first remaining column, and the score is the only one that remains after that.
-func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (ScoreListLayout, error) {
-	l := &listSniffer{free: sampleList(t), headerless: t.Header[0] == "column 1"}
+func describeColumns(t *tables.Table, sample []*listColumn, accounts Accounts,
+	listsMost bool) (ScoreListLayout, error) {
+	l := &listSniffer{free: slices.Clone(sample), headerless: t.Header[0] == "column 1", listsMost: listsMost}
 	if l.headerless { // drop the field left by a leading or trailing delimiter
 		l.free = slices.DeleteFunc(l.free, func(c *listColumn) bool { return c.values[0] == "" })
 	}
@@ -62,7 +88,7 @@ func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (Sc
 		return scoreRole.fits(c.folded) && !strings.Contains(c.folded, "score") && c.all(isMark)
 	})
 	l.assign(columns.ListScore, func(c *listColumn) bool {
-		return several && (scoreRole.fits(c.folded) || (hasRiskFlags && c.flagsSuspicion()))
+		return several && (scoreRole.fits(c.folded) || (hasRiskFlags && l.maySelect(c) && c.flagsSuspicion()))
 	})
 	l.assign(columns.ListID, (*listColumn).namesAccounts)
 	named := l.chosen[columns.ListID]
@@ -70,7 +96,7 @@ func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (Sc
 	l.assign(columns.ListID, func(c *listColumn) bool { return c.folded == "id" })
 	l.assign(columns.ListID, func(c *listColumn) bool { return holderRole.fits(c.folded) })
 	l.assign(columns.ListBank, func(c *listColumn) bool {
-		return several && isBank(c.values[0]) && !isNumber(c.values[0])
+		return several && accounts.HasBank(c.values[0]) && !isNumber(c.values[0])
 	})
 	l.assign(columns.ListBank, func(c *listColumn) bool { return listBankRole.fits(c.folded) })
 	scoreIsNamed := l.chosen[columns.ListScore] != nil
@@ -78,7 +104,7 @@ func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (Sc
 		l.assignFlags()
 	}
 	if !confirmed {
-		l.guessID(isAccount, hasUnnamedColumn(t))
+		l.guessID(accounts.Has, hasUnnamedColumn(t))
 	}
 	if !scoreIsNamed {
 		l.guessScore()
@@ -89,11 +115,15 @@ func DescribeScoreList(t *tables.Table, isAccount, isBank func(string) bool) (Sc
 // listSniffer assigns roles to the columns of a list of suspects or scores.
 type listSniffer struct {
 	headerless bool
+	listsMost  bool                               // the list names most of the accounts
 	free       []*listColumn                      // columns without a role
 	chosen     [columns.ListScore + 1]*listColumn // column of each role; nil if there is none
 	guesses    []string
 	err        error // first reason to refuse the list
 }
+
+// maySelect reports whether flags of suspicion in c can decide which listed accounts are suspects.
+func (l *listSniffer) maySelect(c *listColumn) bool { return l.listsMost || c.isVerdict() }
 
 // assign gives role the free column that passes test, unless it has one already.
 func (l *listSniffer) assign(role int, test func(*listColumn) bool) {
@@ -124,9 +154,9 @@ func (l *listSniffer) assignFlags() {
 	l.assign(columns.ListScore, func(c *listColumn) bool {
 		return c.folded == "suspect" && (c.marksSuspects() || c.flagsSuspicion())
 	})
-	if slices.ContainsFunc(l.free, (*listColumn).marksSuspects) {
+	if slices.ContainsFunc(l.free, func(c *listColumn) bool { return l.maySelect(c) && c.marksSuspects() }) {
 		l.assign(columns.ListScore, func(c *listColumn) bool {
-			return c.marksSuspects() || (namesSuspicion(c.folded) && c.flagsSuspicion())
+			return l.maySelect(c) && (c.marksSuspects() || (namesSuspicion(c.folded) && c.flagsSuspicion()))
 		})
 	}
 }
@@ -188,7 +218,7 @@ func (l *listSniffer) mayNumberRows(id *listColumn) bool {
 
 // guessScore settles the score column if no name suggests a score. Ignoring a column of flags or
 // larger numbers would turn the accounts that it clears into suspects. So the only remaining column
-// is taken even if its values will be refused, and doubtful flags are never ignored.
+// is taken even if its values will be refused, and doubtful flags that may select are not ignored.
 func (l *listSniffer) guessScore() {
 	if l.headerless && len(l.free) > 1 {
 		l.refuse("the list has too many columns to do without a header: " +
@@ -201,7 +231,8 @@ func (l *listSniffer) guessScore() {
 			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey() && !isInverted)
 		})
 	}
-	score, doubtful := l.chosen[columns.ListScore], slices.IndexFunc(l.free, (*listColumn).mayMarkSuspects)
+	score := l.chosen[columns.ListScore]
+	doubtful := slices.IndexFunc(l.free, func(c *listColumn) bool { return l.maySelect(c) && c.mayMarkSuspects() })
 	switch {
 	case score == nil && doubtful >= 0:
 		l.refuse("the column %s may say who is a suspect: if it marks them with 1 or yes, name it suspect; "+
@@ -220,6 +251,7 @@ func (l *listSniffer) layout() (layout ScoreListLayout) {
 	}
 	score := l.chosen[columns.ListScore]
 	layout.Flags = score != nil && namesSuspicion(score.folded)
+	layout.MayBeFlags = score != nil && !l.headerless && !strings.Contains(score.folded, "score")
 	if !l.headerless { // without a header, the order of the columns is documented
 		layout.Guesses = l.guesses
 	}
