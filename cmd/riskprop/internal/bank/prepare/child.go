@@ -59,5 +59,5 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}
 	totals.Alarms = nil // already in the reply; keep report from repeating them as warnings
-	return reply, report(u, r.Out, result, nil, false)
+	return reply, o.report(u, result, nil)
 }

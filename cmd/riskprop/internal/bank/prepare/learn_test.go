@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -241,5 +243,65 @@ func TestNextCommandNamesMethod(t *testing.T) {
 			next[0] = "plain"
 		}
 		clitest.MustRun(t, append(next, "--out", fmt.Sprint("scores", i))...)
+	}
+}
+
+// Without banks in the payments, the printed commands train one model on all suspects.
+func TestOneModelForMadeUpBanks(t *testing.T) {
+	iban := func(i int) string { // a valid IBAN at one of three banks
+		code := []string{"ABNA", "INGB", "RABO"}[i%3]
+		digits, _ := new(big.Int).SetString(fmt.Sprintf("%s%010d232100",
+			[]string{"10112310", "18231611", "27101124"}[i%3], i), 10)
+		return fmt.Sprintf("NL%02d%s%010d", 98-digits.Mod(digits, big.NewInt(97)).Int64(), code, i)
+	}
+	plain := func(i int) string { return fmt.Sprint("A", i) }
+	for name, c := range map[string]struct {
+		id              func(int) string
+		columns, cells  string // of the list, after the id
+		flags           string
+		suspects, banks int // banks is the number of --bank flags printed, or -1 for no commands
+	}{
+		"plain ids":        {plain, "", "", "--learn", 8, 1},
+		"without --learn":  {plain, "", "", "", 8, 1},
+		"IBANs":            {iban, "", "", "--learn", 8, 0},
+		"banks in list":    {plain, ",bank", ",north", "--learn", 8, 0},
+		"too few suspects": {plain, "", "", "--learn", 4, -1},
+		"one bank already": {plain, "", "", "--learn --banks 1", 8, -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			payments, list := "date,payer,payee,amount\n", "account"+c.columns+"\n"
+			for i := range 90 {
+				payments += fmt.Sprintf("2026-11-%02d,%s,%s,%d\n", 1+i%28, c.id(i), c.id((i+1)%90), 9000/(1+i/12))
+				if i < c.suspects {
+					list += c.id(i) + c.cells + "\n"
+				}
+			}
+			writeText(t, "payments.csv", payments)
+			writeText(t, "list.csv", list)
+			writeText(t, "map.yaml", "version: 1\ntime: {layout: YYYY-MM-DD, period: all}\n"+
+				"transactions: {time: date, source: payer, destination: payee, amount: amount}\n")
+			printed := clitest.MustRun(t,
+				strings.Fields("prepare --map map.yaml --scores list.csv --out mydata payments.csv "+c.flags)...)
+			commands := regexp.MustCompile(`(?m)^  riskprop (.*)`).FindAllStringSubmatch(printed, -1)
+			if c.banks < 0 && commands == nil {
+				return
+			}
+			if len(commands) != 2 || strings.Count(commands[0][1], "--bank ") != c.banks {
+				t.Fatalf("unexpected advice:\n%s", printed)
+			}
+			var summary struct {
+				Banks  map[string]struct{ Accounts int }
+				Models map[string]struct{ Suspects int }
+			}
+			got := clitest.Run(t, strings.Fields(commands[0][1]+" --json")...)
+			clitest.Check(t, json.Unmarshal([]byte(got.Stdout), &summary))
+			clitest.MustRun(t, strings.Fields(commands[1][1])...)
+			bank := entries(t, "alone")[0]
+			if summary.Banks[bank].Accounts != 90 || summary.Models[bank].Suspects != c.suspects ||
+				!slices.Contains(entries(t, "mydata2/"+bank), config.ReasonsFile) {
+				t.Errorf("%s has no model of all accounts: %+v", bank, got)
+			}
+		})
 	}
 }

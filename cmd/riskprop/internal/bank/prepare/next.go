@@ -12,15 +12,37 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
 
+// exampleBank is the name that suggested commands give a bank whose name is unknown.
+const exampleBank = "mybank"
+
 // nextCommand returns the command line to suggest for converting o.Files with the draft mapping.
 func (o Options) nextCommand(draft string) string {
-	words := []string{"riskprop prepare --map mapping.yaml"}
-	if o.Bank != "" || hasStatements(draft) {
-		words = append(words, "--bank", cmp.Or(string(o.Bank), "mybank"))
+	next := Options{Map: "mapping.yaml", Bank: o.Bank, Scores: o.Scores, Learn: o.Learn, Files: o.Files}
+	if hasStatements(draft) {
+		next.Bank = cmp.Or(o.Bank, exampleBank)
+	}
+	return next.commandLine(unusedFolder())
+}
+
+// commandLine returns a command that converts o.Files by day into the folder out. It has only the
+// flags that choose the mapping, the banks and the initial scores.
+func (o Options) commandLine(out string) string {
+	words := []string{"riskprop prepare --map", human.ShellWord(o.Map)}
+	if o.From != "" {
+		words = []string{"riskprop prepare --from", o.From}
+	}
+	if o.Invitation != "" {
+		words = append(words, "--invitation", human.ShellWord(o.Invitation), "--month", o.Month)
+	}
+	if o.Bank != "" {
+		words = append(words, "--bank", string(o.Bank))
+	} else if o.Banks == 1 {
+		words = append(words, "--banks 1")
 	}
 	for _, path := range o.Scores {
 		words = append(words, "--scores", human.ShellWord(path))
@@ -28,7 +50,7 @@ func (o Options) nextCommand(draft string) string {
 	if o.Learn {
 		words = append(words, "--learn")
 	}
-	words = append(words, "--days --out", unusedFolder())
+	words = append(words, "--days --out", out)
 	for _, path := range o.Files {
 		words = append(words, human.ShellWord(path))
 	}
@@ -105,10 +127,7 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 			return
 		}
 	}
-	method := ""
-	if r.ScoreList != nil && !r.ScoreList.HasScores && r.Periods <= 1 { // this method needs a single period
-		method = " --method " + schema.Neighbourhood
-	}
+	method := methodFlag(r)
 	if len(r.Folders) >= schema.MinMembers {
 		u.Say("Next, compute the joint scores: riskprop demo --data %s%s", human.ShellWord(dir), method)
 		return
@@ -116,4 +135,37 @@ func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	u.Say("A joint run needs the folders of %d banks: see docs/data.md#from-one-file-to-a-report.", schema.MinMembers)
 	u.Say("Next, rank one bank's accounts: riskprop alone --data %s%s",
 		human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)), method)
+}
+
+// methodFlag returns the flag, with a leading space, that selects the best method for r's scores.
+// It is empty for the default method.
+func methodFlag(r *convert.Result) string {
+	if r.ScoreList != nil && !r.ScoreList.HasScores && r.Periods <= 1 { // this method needs a single period
+		return " --method " + schema.Neighbourhood
+	}
+	return ""
+}
+
+// splitsSuspects reports whether r has divided enough suspects for a model among made-up banks.
+func splitsSuspects(r *convert.Result) bool {
+	return r.AllDealt && len(r.Folders) > 1 && r.Suspects() >= learn.MinReported
+}
+
+// suggestOneModel prints the commands that train a single model on all suspects, if r has divided
+// them among made-up banks.
+func (o Options) suggestOneModel(u *ui.UI, r *convert.Result) {
+	if !splitsSuspects(r) {
+		return
+	}
+	bank := exampleBank
+	o.Bank, o.Learn = exampleBank, true
+	if r.HasIBANs || r.ScoreList.HasBanks { // --bank would attribute some accounts to other banks
+		bank = convert.SyntheticBank(0)
+		o.Bank, o.Banks = "", 1
+	}
+	out := unusedFolder()
+	u.Say("With --learn, each made-up bank trains on its own share of the %d suspects. "+
+		"One model for all of them can find far more:", r.Suspects())
+	u.Say("  %s", o.commandLine(out))
+	u.Say("  riskprop alone --data %s%s", human.ShellWord(filepath.Join(out, bank)), methodFlag(r))
 }

@@ -102,7 +102,7 @@ func (o Options) write(ctx context.Context, u *ui.UI, files []string) error {
 			return err
 		}
 	}
-	return report(u, string(o.Out), result, trained, o.Bank == "")
+	return o.report(u, result, trained)
 }
 
 // formatMismatch matches error messages that a wrong decimal mark or date layout in the mapping can

@@ -12,9 +12,9 @@ import (
 	"riskprop/party/ledger"
 )
 
-// report prints a summary of the rows read and skipped and the folders written to dir. pooled is
-// true if the input combines several banks' data, that is, if --bank was omitted.
-func report(u *ui.UI, dir string, r *convert.Result, trained models, pooled bool) error {
+// report prints a summary of the rows read and skipped and the folders written to o.Out.
+func (o Options) report(u *ui.UI, r *convert.Result, trained models) error {
+	dir := string(o.Out)
 	span := "from " + r.FirstDay + " to " + r.LastDay
 	switch {
 	case r.FirstDay == r.LastDay && r.HasDays:
@@ -45,12 +45,13 @@ func report(u *ui.UI, dir string, r *convert.Result, trained models, pooled bool
 	reportFolders(u, r.Folders)
 	if trained != nil {
 		trained.report(u, r.Folders)
-	} else if slices.ContainsFunc(r.Folders, hasEnoughSuspects) {
+	} else if slices.ContainsFunc(r.Folders, hasEnoughSuspects) && !splitsSuspects(r) {
 		u.Say("To find accounts that behave like the suspects too, prepare again with --learn.")
 	}
 	u.Say("Wrote %s. To inspect it: riskprop check --data %s",
 		dir, human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
-	reportNext(u, dir, r, pooled)
+	reportNext(u, dir, r, o.Bank == "")
+	o.suggestOneModel(u, r)
 
 	written := make(map[string]map[string]int)
 	records := make(map[string]*convert.Record)
@@ -78,11 +79,7 @@ func reportScores(u *ui.UI, r *convert.Result, trained models) {
 			source = list.File
 		}
 		if !list.HasScores {
-			suspects := 0
-			for _, f := range r.Folders {
-				suspects += len(f.Suspects)
-			}
-			source += fmt.Sprintf(", which puts %s at %s", human.Count(suspects, "suspect"), convert.SuspectScore)
+			source += fmt.Sprintf(", which puts %s at %s", human.Count(r.Suspects(), "suspect"), convert.SuspectScore)
 		}
 		others := "start at 0, even with cash deposits"
 		if r.ScoreColumn != "" {

@@ -122,9 +122,12 @@ func newBankTable(m *config.Map, own string) *bankTable {
 func (b *bankTable) addSynthetic(count int) {
 	b.numSynthetic = count
 	for i := range count {
-		b.index(fmt.Sprintf("bank-%d", i+1))
+		b.index(SyntheticBank(i))
 	}
 }
+
+// SyntheticBank returns the name of the i'th bank that is made up for tables that name no banks.
+func SyntheticBank(i int) string { return fmt.Sprintf("bank-%d", i+1) }
 
 // syntheticBank picks an account's synthetic bank by hashing its id.
 func (b *bankTable) syntheticBank(id string) uint32 {

@@ -1,6 +1,10 @@
 package convert
 
-import "math/big"
+import (
+	"math/big"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+)
 
 // Result summarizes a conversion's input and output.
 type Result struct {
@@ -10,6 +14,8 @@ type Result struct {
 	Periods           int    // number of periods, from period 0 through the last payment
 	Accounts, Banks   int    // total counts, including banks with no output folder
 	Dealt             bool   // accounts were distributed among synthetic banks
+	AllDealt          bool   // all of them were, because the payments name no bank
+	HasIBANs          bool   // AllDealt is set, and some id has the code of a bank
 	Scored            bool   // some account in the folders has an initial score above 0
 	Currency          string // output currency, or empty if unknown
 
@@ -28,6 +34,14 @@ type Result struct {
 	SourceWarnings []string
 
 	Folders []Folder // output folders; never empty
+}
+
+// Suspects returns the number of suspects in all folders.
+func (r *Result) Suspects() (n int) {
+	for _, f := range r.Folders {
+		n += len(f.Suspects)
+	}
+	return n
 }
 
 // ScoreList summarizes the file [Job.Scores].
@@ -118,7 +132,9 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 		suspects := n.scores.suspectsAt(bank, n.accounts)
 		r.Folders = append(r.Folders, Folder{n.banks.names[bank], accounts, payments, records[i], suspects})
 	}
+	r.AllDealt = len(n.banks.names) == n.banks.numSynthetic
 	for _, a := range n.accounts.all {
+		r.HasIBANs = r.HasIBANs || (r.AllDealt && cell.BankCodeOf(a.id) != cell.BankCode{})
 		r.Accounts++
 		used[a.bank] = true
 	}
