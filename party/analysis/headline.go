@@ -45,11 +45,16 @@ func (x explainer) sourceOf(a Account) riskSource {
 // mainSource returns a sentence naming the largest source of a's score.
 func (x explainer) mainSource(a Account) string {
 	const start = "Its score comes mainly from "
-	switch source := x.sourceOf(a); {
+	source := x.sourceOf(a)
+	switch larger := x.largerPart(a, source); {
 	case source == fromInitial && a.Initial == 0:
 		return "No risk has reached it."
 	case source == fromInitial && a.Initial >= a.effectiveScore():
 		return "Its score was already as high, or higher, before the run."
+	case larger != "" && source == fromInitial && a.neighbourhood:
+		return "Its score comes mainly " + larger + ", amplified by its initial score."
+	case larger != "":
+		return "Its score comes mainly " + larger + "."
 	case source == fromInitial:
 		return start + "its own initial score."
 	case source == fromCustomers:
@@ -60,6 +65,29 @@ func (x explainer) mainSource(a Account) string {
 		return start + "other banks, or their noise."
 	}
 	return start + "other banks."
+}
+
+// largerPart names the largest part in [explainer.explainScore], or returns "" if that is the part
+// that includes source. The two can differ, because sourceOf divides the risk that comes through
+// other banks by its origin, and credits the initial score with its effect on the other parts.
+func (x explainer) largerPart(a Account, source riskSource) string {
+	part := a.OtherBanks
+	switch {
+	case source == fromInitial:
+		part = a.Self
+	case source == fromCustomers, a.Local:
+		part = a.OwnBank
+	}
+	self := min(a.Self, a.Initial) // without the floor that even an initial score of 0 gets
+	switch largest := max(self, a.OwnBank, a.OtherBanks); {
+	case a.Withheld, part >= largest:
+		return ""
+	case largest == a.OtherBanks:
+		return "through other banks"
+	case largest == a.OwnBank:
+		return "from accounts of " + x.Run.Bank
+	}
+	return "from its own initial score"
 }
 
 // mainFact returns the fact that best explains a's score: the payments that may have carried most

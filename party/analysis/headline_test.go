@@ -163,6 +163,33 @@ func TestReturningRisk(t *testing.T) {
 	}
 }
 
+// The sentence about the main source names the largest part of the breakdown below it.
+func TestMainSourceAgreesWithParts(t *testing.T) {
+	t.Parallel()
+	sentence := regexp.MustCompile(`Its score comes mainly (.*)`)
+	eachTrial(t, 140, []string{"amplified"}, func(t *testing.T, e trial) {
+		for _, a := range e.Accounts {
+			m := sentence.FindStringSubmatch(e.Explain(a))
+			if m == nil || a.Withheld {
+				continue
+			}
+			named := a.OtherBanks
+			switch {
+			case strings.Contains(m[1], "its own initial"):
+				named = a.Self
+			case strings.Contains(m[1], "other customers"), strings.Contains(m[1], "accounts of"), a.Local:
+				named = a.OwnBank
+			}
+			if named < max(min(a.Self, a.Initial), a.OwnBank, a.OtherBanks) {
+				t.Errorf("%s: %q, but the parts are %v, %v and %v", a.ID, m[0], a.Self, a.OwnBank, a.OtherBanks)
+			}
+			if strings.Contains(m[1], "amplified") {
+				e.seen["amplified"]++
+			}
+		}
+	})
+}
+
 const sendersEnding = `(?: \(besides \S+ with \d+ widely used accounts?\))?` + timePattern + `\.$`
 
 var (
