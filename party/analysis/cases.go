@@ -124,6 +124,9 @@ func (r *Result) Warnings() []string {
 	if _, err := r.factCache.causes(); err != nil {
 		warnings = append(warnings, err.Error())
 	}
+	if warning := r.ModelWarning(); warning != "" {
+		warnings = append(warnings, warning)
+	}
 	if r.reranked {
 		warnings = append(warnings, r.Run.FileName(config.ScoresFile)+" has rounded or changed scores that no longer "+
 			"give its ranks, so the alerts may be wrong: rename the file, and run the month or session again")

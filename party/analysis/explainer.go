@@ -18,10 +18,10 @@ func (r *Result) explainer() explainer { return explainer{r, r.factCache} }
 // factCache caches the bank-wide data needed to explain alerts. Each function computes its value on
 // first use and is safe for concurrent use.
 type factCache struct {
-	distributions func() map[string][]float64        // sorted sample of the accounts' values for each behaviour metric
-	causes        func() (map[string][]cause, error) // contents of reasons.csv, by account id
-	scaled        func() bool                        // whether "riskprop monthly" scaled the initial scores
-	prepareFacts  func()                             // computes causes and distributions concurrently
+	distributions func() map[string][]float64 // sorted sample of the accounts' values for each behaviour metric
+	causes        func() (causeMap, error)    // contents of reasons.csv, by account id
+	scaled        func() bool                 // whether "riskprop monthly" scaled the initial scores
+	prepareFacts  func()                      // computes causes and distributions concurrently
 }
 
 func newFactCache(r *Result) *factCache {

@@ -1,20 +1,14 @@
 package analysis
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"math"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/behaviour"
 	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
-	"riskprop/party/ledger/tabular"
 )
 
 // factKind is a sentence template for one statistic of an account's payments; see [figures].
@@ -192,38 +186,4 @@ func (k factKind) format(x float64) (long, short string) {
 		return prose.Percent(x), prose.Percent(x)
 	}
 	return prose.Count(int(x), k.unit), prose.Roughly(x)
-}
-
-// cause is a behaviour that raised a model's score, together with the behaviour's level, such as
-// "high".
-type cause struct{ behaviour, level string }
-
-// readCauses reads the causes of the initial scores from reasons.csv, keyed by account id,
-// strongest first. It skips rows whose score is not the account's initial score in this run.
-func (r *Result) readCauses() (map[string][]cause, error) {
-	if r.Folder == "" {
-		return nil, nil
-	}
-	path, causes := filepath.Join(r.Folder, config.ReasonsFile), make(map[string][]cause)
-	at, found := 0, false
-	shared := make(map[cause]cause) // intern causes, since a CSV field keeps its whole row in memory
-	err := eachRow(path, []string{"id", "score", "behaviour", "level"}, 4, func(cells []string) error {
-		score, err := tabular.ParseScore(cells[1])
-		if err != nil {
-			return err
-		}
-		at, found = indexOf(r.ledger, cells[0], at)
-		if found && math.Abs(r.ledger.Accounts[at].Score-score) < 1e-6 {
-			id, c := r.ledger.Accounts[at].ID, cause{cells[2], cells[3]}
-			if _, known := shared[c]; !known {
-				shared[c] = c
-			}
-			causes[id] = append(causes[id], shared[c])
-		}
-		return nil
-	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w; until it is restored or removed, the reasons do not reflect the model", err)
-	}
-	return causes, nil
 }

@@ -126,7 +126,7 @@ func (x explainer) initialFact(a Account) fact {
 	causes, _ := x.causes() // Result.Warnings reports the error
 	if x.scaled() {
 		origin = "after scaling to the banks' common mean"
-	} else if causes[a.ID] != nil {
+	} else if causes.modelScored(a) {
 		origin = "from the bank's model"
 	}
 	return fact{claim: claim, sentence: "It " + claim + ", " + origin + "."}

@@ -143,10 +143,10 @@ func sharePassedOn(in, out bookings, when func(booking) float64, window float64)
 type reasonLine struct{ behaviour, level string }
 
 // writeReasons writes a random reasons.csv and returns its valid lines by account id. The other
-// lines have a stale score or an unknown account.
-func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
+// lines have an unknown account, or a stale score for an account in replaced.
+func (x trial) writeReasons(t *testing.T) (lines map[string][]reasonLine, replaced map[string]bool) {
 	t.Helper()
-	lines := make(map[string][]reasonLine)
+	lines, replaced = make(map[string][]reasonLine), make(map[string]bool)
 	text := []byte("id,score,behaviour,level,log_odds\nstranger,0.5,in_sum,high,1\n")
 	for _, id := range x.ids() {
 		stale := x.random.IntN(6) == 0
@@ -156,6 +156,7 @@ func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 			score := x.scores[id]
 			if stale {
 				score = math.Abs(score - 0.001)
+				replaced[id] = true
 			} else {
 				lines[id] = append(lines[id], line)
 			}
@@ -166,7 +167,7 @@ func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 		x.Folder = t.TempDir()
 	}
 	putFile(t, x.Folder, config.ReasonsFile, text)
-	return lines
+	return lines, replaced
 }
 
 // Every sentence in an account's reasons must match a known pattern and agree with the payments.
@@ -179,7 +180,8 @@ func TestReasonsMatchPayments(t *testing.T) {
 		required = append(required, s.behaviour)
 	}
 	eachTrial(t, 70, required, func(t *testing.T, x trial) {
-		lines, figures := x.writeReasons(t), x.measure()
+		lines, replaced := x.writeReasons(t)
+		figures := x.measure()
 		sorted := make(map[string][]float64)
 		for _, m := range figures {
 			for behaviour, value := range m {
@@ -198,7 +200,8 @@ func TestReasonsMatchPayments(t *testing.T) {
 			}
 		}
 		for _, a := range x.Accounts {
-			reasonChecker{x, a, lines[a.ID], figures[a.ID], sorted}.check(t)
+			fromModel := lines[a.ID] != nil || (len(lines) > 0 && !replaced[a.ID] && a.Initial < 1)
+			reasonChecker{x, a, fromModel, lines[a.ID], figures[a.ID], sorted}.check(t)
 		}
 	})
 }
@@ -206,10 +209,11 @@ func TestReasonsMatchPayments(t *testing.T) {
 // reasonChecker holds an account and the data that its reasons are checked against.
 type reasonChecker struct {
 	trial
-	account analysis.Account
-	lines   []reasonLine
-	figures measures
-	sorted  map[string][]float64 // all accounts' values for each behaviour, in ascending order
+	account   analysis.Account
+	fromModel bool // the model gave the initial score
+	lines     []reasonLine
+	figures   measures
+	sorted    map[string][]float64 // all accounts' values for each behaviour, in ascending order
 }
 
 const dealingsPattern = `It (?:received (\S+) from)?(?: and )?(?:paid (\S+) to)? `
@@ -244,7 +248,7 @@ func (e reasonChecker) check(t *testing.T) {
 	if at := slices.IndexFunc(list, initialSentence.MatchString); at >= 0 {
 		m := initialSentence.FindStringSubmatch(list[at])
 		wantFigure(t, where, m[1], e.scores[e.account.ID])
-		if (e.lines != nil) != (m[2] == "model") {
+		if e.fromModel != (m[2] == "model") {
 			t.Errorf("%s: the model has the reasons %v", where, e.lines)
 		}
 		if at == 0 && e.account.Initial == 0 && e.Run.Noise == 0 && e.account.Final > e.account.Self+1e-6 {

@@ -21,8 +21,9 @@ const (
 	TransactionsFile = "transactions.csv"
 	MarginFile       = "margin.csv" // optional: payments booked just outside the period
 	ScoresFile       = "scores.csv"
-	LabelsFile       = "labels.csv"  // optional: known launderers and accounts already reported
-	ReasonsFile      = "reasons.csv" // optional: a model's explanations of the initial scores
+	LabelsFile       = "labels.csv"      // optional: known launderers and accounts already reported
+	ReasonsFile      = "reasons.csv"     // optional: a model's explanations of the initial scores
+	WeakModelFile    = "weak-model.json" // present if that model is hardly better than chance
 )
 
 // ScoresRemedy is the advice shown to users whose data has no initial scores.

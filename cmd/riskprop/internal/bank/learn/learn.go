@@ -115,7 +115,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 func bankFiles() []string {
 	return []string{config.AccountsFile, config.TransactionsFile, config.MarginFile, config.LabelsFile,
 		config.LabelFormatFile, config.ReasonsFile, config.TotalsFile, config.AdjacentFile,
-		"labels.xlsx", "labels.parquet"}
+		config.WeakModelFile, "labels.xlsx", "labels.parquet"}
 }
 
 func (o Options) path(name string) string { return filepath.Join(string(o.Out), name) }
@@ -203,6 +203,9 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)}}
 	if reasons != nil {
 		files = append(files, disk.File{Path: j.path(config.ReasonsFile), Data: reasons})
+	}
+	if m := s.Model; m != nil && m.Reported > 0 { // experience alone has no measured quality
+		files = append(files, folders.WeakModelFiles(string(j.Out), m.Quality)...)
 	}
 	if j.labelled {
 		labels, format, err := config.LabelsOf(string(j.Data)).Read()

@@ -167,7 +167,7 @@ func (m *model) say(u *ui.UI) {
 	if m.Reported < 15 {
 		u.Say("With only %d reported accounts, all these figures are rough.", m.Reported)
 	}
-	u.WarnOfChance(m.Quality, "the model", "reports")
+	folders.WarnOfChance(u, m.Quality, "the model")
 	if len(slices.DeleteFunc(slices.Collect(maps.Keys(m.Trained)), tabular.Reports)) > 0 {
 		u.Warn("accounts selected by --train-on score 1 and count as found when a ranking is evaluated: "+
 			"in %s, label them %s to exclude them", config.LabelsFile, ledger.Reported)

@@ -82,8 +82,9 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.
 	if err != nil {
 		return nil, err
 	}
-	return new(scoring.Model.Quality), disk.Output{Dir: dir, Private: true}.Write(
+	files := append(folders.WeakModelFiles("", scoring.Model.Quality),
 		disk.File{Path: config.ReasonsFile, Data: reasons}, disk.File{Path: config.AccountsFile, Data: accounts})
+	return new(scoring.Model.Quality), disk.Output{Dir: dir, Private: true}.Write(files...)
 }
 
 // moveFolders moves the banks' folders from stage to out, where they must be missing or empty. On
@@ -129,7 +130,7 @@ func (m models) report(u *ui.UI, list []convert.Folder) {
 		u.Say("Trained the model of %s on %d suspects. Cross-validated: average precision %s, base rate %s, AUC %.2f.",
 			f.Bank, len(f.Suspects), human.Percent(quality.AveragePrecision), human.Percent(quality.BaseRate),
 			quality.AUC)
-		u.WarnOfChance(*quality, "the model of "+f.Bank, "suspects")
+		folders.WarnOfChance(u, *quality, "the model of "+f.Bank)
 	}
 	if tooFew != nil {
 		u.Say("A model needs %d suspects and %[1]d other accounts, so the plain list is kept at %s.",

@@ -165,6 +165,35 @@ func TestLearnWarnsOfChance(t *testing.T) {
 	if got.Status != cli.StatusOK || !strings.Contains(got.Stderr, "warning: the model of north ") {
 		t.Errorf("%+v", got)
 	}
+	labels := "id,label\n"
+	for _, i := range []int{14, 22, 31, 40, 49, 57} {
+		labels += fmt.Sprint("north", i, ",reported\n")
+	}
+	prepareTrial(t, "--scores", "list.csv", "--out", "bare")
+	writeText(t, "bare/north/labels.csv", labels)
+	clitest.MustRun(t, "learn", "--data", "bare/north", "--out", "hand/north")
+
+	// Every command that shows north's leads repeats the warning, and so does its report.
+	for _, c := range []struct{ command, report string }{
+		{"plain --data data", "plain/north"},
+		{"demo --data data --key-bits 512", "scores/north"},
+		{"alone --data data/north", "alone/north"},
+		{"alone --data hand/north --out byhand", "byhand/north"},
+		{"explain north1 --scores plain/north", "plain/north"},
+		{"report --scores plain/north", "plain/north"},
+	} {
+		got := clitest.Run(t, strings.Fields(c.command)...)
+		if got.Status != cli.StatusOK || strings.Count(got.Stderr, "warning: the model of ") != 1 {
+			t.Errorf("%s: %+v", c.command, got)
+		}
+		page, err := os.ReadFile(filepath.Join(c.report, "report.html"))
+		if err != nil || !strings.Contains(string(page), `id="model"`) {
+			t.Errorf("%s: the report has no warning: %v", c.command, err)
+		}
+	}
+	if page, err := os.ReadFile("plain/south/report.html"); err != nil || strings.Contains(string(page), `id="model"`) {
+		t.Errorf("south has no model, but its report warns of one: %v", err)
+	}
 }
 
 // A refused or interrupted invocation leaves nothing behind, so that the next one succeeds.

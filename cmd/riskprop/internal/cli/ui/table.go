@@ -11,7 +11,6 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -65,21 +64,18 @@ func (u *UI) Labels(labels ledger.Labels) {
 	u.WarnEach(labels.Warnings)
 }
 
-// WarnOfChance warns if q shows that a model ranks hardly better than chance. The warning refers to
-// the model as model, and to the accounts that it was trained on as examples.
-func (u *UI) WarnOfChance(q learn.Quality, model, examples string) {
-	if q.AUC < 0.6 {
-		u.Warn("%s is hardly better than chance: its scores add little to the %s themselves", model, examples)
-	}
-}
-
 // leadsShown is the maximum number of accounts per bank that [UI.Leads] prints.
 const leadsShown = 3
 
 // Leads prints each bank's highest-ranked open alerts that do not start at 1, with their main
 // reasons. It does nothing unless some account starts at 1, as a listed suspect does. Such accounts
-// tend to head the ranking, but are no news.
+// tend to head the ranking, but are no news. In either case, it warns of weak models.
 func (u *UI) Leads(results ...*analysis.Result) {
+	for _, r := range results {
+		if warning := r.ModelWarning(); warning != "" {
+			u.Warn("%s", warning)
+		}
+	}
 	startsAtOne := func(a analysis.Account) bool { return a.Initial == 1 }
 	hasSuspects := func(r *analysis.Result) bool { return slices.ContainsFunc(r.Accounts, startsAtOne) }
 	if !slices.ContainsFunc(results, hasSuspects) {

@@ -51,7 +51,8 @@ func readData(dir string, rules ledger.Rules) (*bankData, error) {
 		}
 		data.Ledgers = append(data.Ledgers, l)
 		for _, name := range []string{config.AccountsFile, config.TransactionsFile, config.MarginFile,
-			config.LabelsFile, "labels.xlsx", "labels.parquet", config.LabelFormatFile, config.ReasonsFile} {
+			config.LabelsFile, "labels.xlsx", "labels.parquet", config.LabelFormatFile, config.ReasonsFile,
+			config.WeakModelFile} {
 			source := filepath.Join(dir, bank, name)
 			if _, err := os.Stat(source); !errors.Is(err, fs.ErrNotExist) {
 				data.files = append(data.files, disk.File{Path: dataPath(bank, name), Text: copyOf(source)})
