@@ -105,12 +105,12 @@ func reportAtZero(u *ui.UI, list *convert.ScoreList, trained models) {
 	if list.AtZero == 0 {
 		return
 	}
-	exception := ""
+	state := "at 0"
 	if trained.count() > 0 {
-		exception = ", unless a model scores them like the other accounts"
+		state = "at 0 for training, so they are not suspects"
 	}
-	u.Say("The column %s leaves %d of %s at 0%s.",
-		list.Column, list.AtZero, human.Count(list.Matched, "matched account"), exception)
+	u.Say("The column %s leaves %d of %s %s.",
+		list.Column, list.AtZero, human.Count(list.Matched, "matched account"), state)
 }
 
 // reportLeftOut prints the number of rows skipped for each reason, and returns the counts by JSON

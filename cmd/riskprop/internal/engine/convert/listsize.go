@@ -17,42 +17,53 @@ const (
 	pipeRows = 10_000
 )
 
-// listsMostAccounts reports whether the list names more than half of the accounts that get a
-// folder. Up to fewSuspects of them are enough only if there are no others. fields locates the id
-// and the bank. The list stays at its first row.
-func (r *scoreReader) listsMostAccounts(ctx context.Context, fields []int) bool {
-	all := 0
+// listSize compares a list with the accounts that get a folder.
+type listSize struct {
+	listed, all int  // listed is exact unless isMost reports true
+	unknown     bool // the list is a pipe, and too long to count
+}
+
+// isMost reports whether the list names more than half of the accounts. Up to fewSuspects of them
+// are enough only if there are no others. A list of unknown size is assumed to name most.
+func (s listSize) isMost() bool {
+	return s.unknown || s.listed == s.all || s.listed > max(s.all/2, fewSuspects)
+}
+
+// measure counts the accounts in the whole list, which stays at its first row. fields locates the
+// id and the bank.
+func (r *scoreReader) measure(ctx context.Context, fields []int) (size listSize) {
 	for account := range r.finder.accounts.all {
 		if r.hasFolder(account) {
-			all++
+			size.all++
 		}
 	}
-	enough := min(all, max(all/2, fewSuspects)+1)
 	listed := make(map[uint32]bool)
 	add := func(cells []string) {
 		if account := r.accountIn(cells, fields); r.hasFolder(account) {
 			listed[account] = true
+			size.listed = len(listed)
 		}
 	}
 	table, err := r.row.Reread()
-	if err != nil { // a pipe, which counts as a table of all accounts unless its end is in sight
+	if err != nil { // a pipe
 		add(r.row.Row)
 		rows, more := r.row.Peek(pipeRows)
 		for _, cells := range rows {
 			add(cells)
 		}
-		return more || len(listed) >= enough
+		size.unknown = more && !size.isMost()
+		return size
 	}
 	defer table.Close() // read-only, so a close error loses no data
 	table.IsData = r.row.IsData
 	table.Use(fields[columns.ListID], fields[columns.ListBank])
 	table.Keys(fields[columns.ListID])
-	for err != io.EOF && ctx.Err() == nil && len(listed) < enough {
+	for err != io.EOF && ctx.Err() == nil && !size.isMost() {
 		if err = table.Next(); err == nil { // other errors are reported when the list is read
 			add(table.Row)
 		}
 	}
-	return len(listed) >= enough
+	return size
 }
 
 // accountIn returns the index of the account that a row of the list names, or 0 if there is none.

@@ -96,10 +96,18 @@ func (r *scoreReader) begin(ctx context.Context, log Logger) error {
 	} else if err != nil {
 		return err
 	}
+	var size listSize // stays zero unless the meaning of a column depends on it
 	layout, err := sniff.DescribeScoreList(row.Table, sniff.Accounts{
 		Has: r.finder.has, HasBank: r.finder.hasBank,
-		MostAreListed: func(fields []int) bool { return r.listsMostAccounts(ctx, fields) },
+		MostAreListed: func(fields []int) bool {
+			size = r.measure(ctx, fields)
+			return size.isMost()
+		},
 	})
+	if size.unknown {
+		log.Warn("%s is a pipe and too long to count, so it is taken for a table of most accounts: "+
+			"if it lists only suspects, save it as a file", row.Name)
+	}
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", row.Name, row.HeaderLine, err)
 	}
@@ -133,6 +141,10 @@ func (r *scoreReader) begin(ctx context.Context, log Logger) error {
 		log.Warn("%s: the columns %s are not used, so every listed account is a suspect: "+
 			"if one has scores from 0 to 1, name it score, and if one marks the suspects, name it suspect",
 			row.Name, ledger.QuoteAll(unused))
+		if size.all > 0 && !size.isMost() {
+			log.Say("%s names only %d of the %d accounts, so it is taken for a list of suspects, not a table of labels.",
+				row.Name, size.listed, size.all)
+		}
 	} else if unused != nil {
 		log.Say("The columns %s of %s are not used.", ledger.QuoteAll(unused), row.Name)
 	}
@@ -277,10 +289,14 @@ func (r *scoreReader) reviewColumn(log Logger) {
 	case !r.onlyMarks && r.overruled.count > 0:
 		problems.Addf("%s: the column %s gives this account two different scores: keep only one row",
 			r.overruled.first, list.Column)
-	case r.onlyMarks && !r.flags && list.AtZero > 0:
+	case r.flags, !r.onlyMarks: // the column's name or its values leave no doubt
+	case list.AtZero > 0:
 		log.Warn("%s: the column %s has only 0 and 1, and is taken for scores, which leaves %s at 0: "+
 			"if it marks the suspects, name it suspect; if all accounts are suspects, remove it",
 			list.File, list.Column, human.Count(list.AtZero, "listed account"))
+	case r.overruled.count > 0:
+		log.Warn("%s: the column %s gives this account both 0 and 1, so it starts at 1: "+
+			"if that is wrong, keep only one row", r.overruled.first, list.Column)
 	}
 }
 

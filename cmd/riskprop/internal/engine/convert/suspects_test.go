@@ -156,7 +156,11 @@ func TestSizeOfList(t *testing.T) {
 			options := writeRing(t, c.accounts, c.bankOf)
 			options.Bank = c.bank
 			write(t, "list.csv", c.list)
-			runWith(t, options).wantSuspects(t, c.suspects, c.atZero)
+			o := runWith(t, options)
+			o.wantSuspects(t, c.suspects, c.atZero)
+			if strings.Contains(o.stderr, fmt.Sprintf(" only %d of ", c.suspects)) != (c.atZero == 0) {
+				t.Errorf("the summary should give the size of a list whose flags are ignored:\n%s", o.stderr)
+			}
 		})
 	}
 }
@@ -166,18 +170,27 @@ func TestSizeOfListInPipe(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("pipes have no path")
 	}
-	for listed, want := range map[int]int{30: 30, 32: 16} {
+	for _, c := range []struct {
+		listed, repeats, suspects int
+		warns                     bool
+	}{{30, 0, 30, false}, {32, 0, 16, false}, {32, 11_000, 16, false}, {30, 11_000, 15, true}} {
 		options := writeRing(t, 60, inTurn)
 		r, w, err := os.Pipe()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer r.Close()
-		if _, err := w.WriteString(listOf(listed, "name,Sanctioned", "n,Y", "n,N")); err != nil || w.Close() != nil {
-			t.Fatal(err)
-		}
+		list := listOf(c.listed, "name,Sanctioned", "n,Y", "n,N") + strings.Repeat("A0,n,Y\n", c.repeats)
+		go func() {
+			defer w.Close()
+			_, _ = w.WriteString(list) // a short list fails the checks below
+		}()
 		options.Scores = []string{fmt.Sprint("/dev/fd/", r.Fd())}
-		runWith(t, options).wantSuspects(t, want, listed-want)
+		o := runWith(t, options)
+		o.wantSuspects(t, c.suspects, c.listed-c.suspects)
+		if strings.Contains(o.stderr, " pipe ") != c.warns {
+			t.Errorf("%+v:\n%s", c, o.stderr)
+		}
 	}
 }
 
@@ -198,6 +211,7 @@ func TestAccountsLeftAtZero(t *testing.T) {
 		{"account,suspect\nA1,1\nA1,0\nA2,no\nA2,yes\nA2,\nA3,0\nA3,0\n", 2, 1, false},
 		{"case,account,is_sar\n1,A1,True\n2,A1,False\n3,A2,False\n", 1, 1, true},
 		{"account,name,High risk\nA1,n,0\nA1,n,1.0\nA2,n,0\n", 1, 1, true},
+		{"account,risk\nA1,0\nA1,1\nA2,1\n", 2, 0, true},
 	} {
 		t.Run(c.list, func(t *testing.T) {
 			options := writeRing(t, 60, inTurn)
