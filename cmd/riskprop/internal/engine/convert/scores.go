@@ -141,7 +141,7 @@ func (r *scoreReader) begin(ctx context.Context, log Logger) error {
 		log.Warn("%s: the columns %s are not used, so every listed account is a suspect: "+
 			"if one has scores from 0 to 1, name it score, and if one marks the suspects, name it suspect",
 			row.Name, ledger.QuoteAll(unused))
-		if size.all > 0 && !size.isMost() {
+		if size.listed > 0 && !size.isMost() {
 			log.Say("%s names only %d of the %d accounts, so it is taken for a list of suspects, not a table of labels.",
 				row.Name, size.listed, size.all)
 		}
@@ -289,12 +289,21 @@ func (r *scoreReader) reviewColumn(log Logger) {
 	case !r.onlyMarks && r.overruled.count > 0:
 		problems.Addf("%s: the column %s gives this account two different scores: keep only one row",
 			r.overruled.first, list.Column)
-	case r.flags, !r.onlyMarks: // the column's name or its values leave no doubt
-	case list.AtZero > 0:
+	case r.onlyMarks && !r.flags:
+		r.warnOfMarks(log)
+	}
+}
+
+// warnOfMarks warns of the effects of a column that has only 0 and 1, but whose name says neither
+// that it has scores nor that it marks the suspects.
+func (r *scoreReader) warnOfMarks(log Logger) {
+	list := r.list
+	if list.AtZero > 0 {
 		log.Warn("%s: the column %s has only 0 and 1, and is taken for scores, which leaves %s at 0: "+
 			"if it marks the suspects, name it suspect; if all accounts are suspects, remove it",
 			list.File, list.Column, human.Count(list.AtZero, "listed account"))
-	case r.overruled.count > 0:
+	}
+	if r.overruled.count > 0 {
 		log.Warn("%s: the column %s gives this account both 0 and 1, so it starts at 1: "+
 			"if that is wrong, keep only one row", r.overruled.first, list.Column)
 	}

@@ -121,6 +121,13 @@ func TestColumnsThatSelectSuspects(t *testing.T) {
 	}
 }
 
+// A column of row numbers that was first taken for the ids is a further column too.
+func TestFactBesideRowNumbers(t *testing.T) {
+	options := writeRing(t, 60, inTurn)
+	write(t, "list.csv", "id,customer,Sanctioned\n1,A0,Y\n2,A1,N\n3,A2,N\n")
+	runWith(t, options).wantSuspects(t, 3, 0)
+}
+
 func TestSizeOfList(t *testing.T) {
 	sanctions := func(n int) string { return listOf(n, "name,Sanctioned", "n,Y", "n,N") }
 	// rows returns the rows of the accounts A(from) to A(to-1), without a header.
@@ -198,28 +205,28 @@ func TestAccountsLeftAtZero(t *testing.T) {
 	for _, c := range []struct {
 		list             string
 		suspects, atZero int
-		warns            bool
+		warnings         int
 	}{
-		{"account,name,High risk\nA1,n,1\nA2,n,0\nA3,n,0\n", 1, 2, true},
-		{"account,name,High risk\nA1,n,1\nA2,n,1\n", 2, 0, false},
-		{"account,name,risk\nA1,n,0.5\nA2,n,0\n", 1, 1, false},
-		{"account,name,score\nA1,n,1\nA2,n,0\n", 1, 1, false},
-		{"account,name,suspect\nA1,n,1\nA2,n,0\n", 1, 1, false},
-		{"A1,1\nA2,0\n", 1, 1, false},
+		{"account,name,High risk\nA1,n,1\nA2,n,0\nA3,n,0\n", 1, 2, 1},
+		{"account,name,High risk\nA1,n,1\nA2,n,1\n", 2, 0, 0},
+		{"account,name,risk\nA1,n,0.5\nA2,n,0\n", 1, 1, 0},
+		{"account,name,score\nA1,n,1\nA2,n,0\n", 1, 1, 0},
+		{"account,name,suspect\nA1,n,1\nA2,n,0\n", 1, 1, 0},
+		{"A1,1\nA2,0\n", 1, 1, 0},
 
 		// One marked row makes a suspect, in any order.
-		{"account,suspect\nA1,1\nA1,0\nA2,no\nA2,yes\nA2,\nA3,0\nA3,0\n", 2, 1, false},
-		{"case,account,is_sar\n1,A1,True\n2,A1,False\n3,A2,False\n", 1, 1, true},
-		{"account,name,High risk\nA1,n,0\nA1,n,1.0\nA2,n,0\n", 1, 1, true},
-		{"account,risk\nA1,0\nA1,1\nA2,1\n", 2, 0, true},
+		{"account,suspect\nA1,1\nA1,0\nA2,no\nA2,yes\nA2,\nA3,0\nA3,0\n", 2, 1, 0},
+		{"case,account,is_sar\n1,A1,True\n2,A1,False\n3,A2,False\n", 1, 1, 1},
+		{"account,name,High risk\nA1,n,0\nA1,n,1.0\nA2,n,0\n", 1, 1, 2},
+		{"account,risk\nA1,0\nA1,1\nA2,1\n", 2, 0, 1},
 	} {
 		t.Run(c.list, func(t *testing.T) {
 			options := writeRing(t, 60, inTurn)
 			write(t, "list.csv", c.list)
 			o := runWith(t, options)
 			o.wantSuspects(t, c.suspects, c.atZero)
-			if strings.Contains(o.stderr, "warning: list.csv") != c.warns {
-				t.Errorf("want a warning: %v\n%s", c.warns, o.stderr)
+			if strings.Count(o.stderr, "warning: list.csv") != c.warnings {
+				t.Errorf("want %d warnings:\n%s", c.warnings, o.stderr)
 			}
 		})
 	}

@@ -116,6 +116,7 @@ func describeColumns(t *tables.Table, sample []*listColumn, accounts Accounts,
 type listSniffer struct {
 	headerless bool
 	listsMost  bool                               // the list names most of the accounts
+	hasKey     bool                               // a column of row or case numbers was removed from free
 	free       []*listColumn                      // columns without a role
 	chosen     [columns.ListScore + 1]*listColumn // column of each role; nil if there is none
 	guesses    []string
@@ -189,7 +190,8 @@ func (l *listSniffer) guessID(isAccount func(string) bool, hasUnnamed bool) {
 	switch {
 	case rival >= 0 && !slices.ContainsFunc(id.values, isAccount):
 		l.take(columns.ListID, l.free[rival])
-		if !id.isKey() { // it may hold the scores
+		l.hasKey = id.isKey()
+		if !l.hasKey { // it may hold the scores
 			l.free = append(l.free, id)
 		}
 		unsure = true
@@ -228,7 +230,8 @@ func (l *listSniffer) guessScore() {
 		l.assign(columns.ListScore, func(c *listColumn) bool {
 			_, err := tabular.ParseScore(c.values[0])
 			isInverted := deniesSuspicion(c.folded) && c.mayMarkSuspects()
-			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey() && !isInverted)
+			isIncidental := l.hasKey && !l.maySelect(c) && c.flagsSuspicion() // it is not the only further column
+			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey() && !isInverted && !isIncidental)
 		})
 	}
 	score := l.chosen[columns.ListScore]
