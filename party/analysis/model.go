@@ -42,7 +42,8 @@ func (r *Result) readCauses() (causeMap, error) {
 		if err != nil {
 			return err
 		}
-		if at, found = indexOf(r.ledger, cells[0], at); !found {
+		at, found = indexOf(r.ledger, cells[0], at)
+		if !found {
 			someOutdated = true
 			return nil
 		}
