@@ -24,7 +24,7 @@ func layers() []struct{ name, roots string } {
 		{"base", `schema crypto exampledata party/ledger/tabular party/ledger/internal party/dates party/human
 			party/parallel party/internal/prose party/internal/snapshot party/partytest/long party/partytest/hermetic`},
 		{"core", `party/. party/keygen party/propagate party/month party/ledger party/plain party/partytest
-			party/internal/job party/internal/step party/internal/alarm`},
+			party/internal/job party/internal/step party/internal/alarm party/internal/mangled`},
 		{"driver", "party/node"},
 		{"services", "party"},
 		{"results", "party/analysis party/cases party/internal/page"},
@@ -76,11 +76,12 @@ func allowedImporters() map[string]string {
 		"github.com/goccy/go-yaml":          "party/config",
 		"github.com/google/differential-privacy": "cmd/riskprop/internal/bank/learn " +
 			"cmd/riskprop/internal/evaluator/evaluate",
-		"filippo.io/age":                     "party/config",
-		"github.com/klauspost/compress/s2":   "bus/jet",
-		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/engine/tables",
-		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables",
-		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/engine/tables",
+		"filippo.io/age":                   "party/config",
+		"github.com/klauspost/compress/s2": "bus/jet",
+		"github.com/parquet-go/parquet-go": "cmd/riskprop/internal/engine/tables",
+		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables party/internal/store " +
+			"cmd/riskprop/internal/investigator/results",
+		"github.com/xuri/excelize/v2": "cmd/riskprop/internal/engine/tables",
 	}
 }
 

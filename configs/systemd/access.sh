@@ -24,7 +24,7 @@ find "$exports" -type d -exec chmod 2770 {} + -o -type f -exec chmod 0660 {} +
 # The investigators can read what is there already.
 install -d -o "$owner" -m 0700 data scores
 for path in data scores config.yaml accepted-invitation.txt labels.csv labels.xlsx labels.parquet labels.yaml \
-	./*.forgotten.json; do
+	./*.forgotten.json ./*.outcomes.json; do
 	test -e "$path" || continue
 	chgrp -R "$investigators" "$path"
 	find "$path" -type d -exec chmod 2750 {} + -o -type f -exec chmod 0640 {} +

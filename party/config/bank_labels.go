@@ -33,6 +33,7 @@ type LabelSource struct {
 
 	EveryLine bool   `json:"-"` // whether to keep lines labelled 0, "no" or similar; see [ledger.JournalFormat]
 	Program   string `json:"-"` // optional path of the riskprop binary that converts xlsx and Parquet
+	Saved     string `json:"-"` // optional path of monthly's copy of the outcomes; see [ledger.JournalFormat.Saved]
 }
 
 // LabelsOf locates the labels for the data folder dir. If monthly.json in dir names a labels file,
@@ -47,15 +48,21 @@ func LabelsOf(dir string) LabelSource {
 	if err != nil || s.Path == "" {
 		return LabelSource{Path: resolveLabelFile(filepath.Join(dir, LabelsFile))}
 	}
-	s.Path = filepath.FromSlash(s.Path)
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = resolved
 	}
-	if !filepath.IsAbs(s.Path) {
-		s.Path = filepath.Join(dir, s.Path)
-	}
-	s.Path = resolveLabelFile(s.Path)
+	s.Path = resolveLabelFile(recordedPath(dir, s.Path))
+	s.Saved = recordedPath(dir, record.OutcomesFile)
 	return s
+}
+
+// recordedPath resolves a path from the monthly.json in dir. An empty path stays empty.
+func recordedPath(dir, path string) string {
+	path = filepath.FromSlash(path)
+	if path == "" || filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(dir, path)
 }
 
 var labelNames = []string{LabelsFile, "labels.xlsx", "labels.parquet"}
@@ -148,6 +155,9 @@ func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) 
 		}
 	}
 	f.Dates = func(values []string) ledger.DateParser { return dates.NewColumn(layout, values).Day }
+	if s.Saved != "" {
+		f.Saved = s.savedEvents
+	}
 	if isTable(labels.Data) {
 		return s.readTable(labels.Name, f)
 	}

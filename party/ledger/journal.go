@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -40,6 +41,10 @@ type JournalFormat struct {
 
 	// Dates, if non-nil, receives the date column's distinct values and returns a parser for them.
 	Dates func(values []string) DateParser
+
+	// Saved, if non-nil, yields the events that were last read from the file. A line is then
+	// invalid if a spreadsheet has since dropped the leading zeros of its id, or rounded it.
+	Saved iter.Seq[Event]
 }
 
 // DateParser parses text into the number YYYYMMDD, with day 0 if text gives only a month. If the
@@ -109,6 +114,8 @@ type Journal struct {
 	Warnings []string // warnings from parsing, which may contain account ids
 
 	words map[string]map[string]int // line counts, keyed by Event.Meaning and then by Event.Word
+
+	rounded []Event // events that are not among Format.Saved, and whose ids look rounded
 }
 
 // The columns of a journal.
@@ -153,6 +160,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 		}
 	}
 	j.addDates(t, dates.texts)
+	j.compareWithSaved(t)
 	j.Warnings = t.warnings()
 	if j.Layout.Export {
 		for i := range j.Events {

@@ -287,7 +287,8 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 }
 
 // Strangers returns warnings about labelled accounts that are missing from l. The warnings do not
-// list accounts whose labels are dated outside l's month.
+// list accounts whose labels are dated outside l's month. With [JournalFormat.Saved], they also
+// cover new ids that look rounded and could represent several accounts.
 func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 	warnings, _ := j.strangers(l, labels)
 	return warnings
@@ -307,7 +308,7 @@ func (j *Journal) strangers(l *Ledger, labels Labels) (warnings, redacted []stri
 	redacted = firstFew(j, labels.unknownAccounts, shown, kind, func(s unknownAccount) string {
 		return fmt.Sprintf(text, j.Name, s.line, "with this id")
 	})
-	wrong := j.wrongIDs(l, labels)
+	wrong := append(j.wrongIDs(l, labels), j.ambiguousIDs(l)...)
 	return slices.Concat(wrong, warnings), slices.Concat(wrong, redacted)
 }
 

@@ -17,9 +17,10 @@ type Kind int
 
 // The kinds of alarms.
 const (
-	Export Kind = iota // the export looks wrong, usually compared with the previous month
-	Fall               // the number of accounts labelled as reported fell sharply
-	Key                // an attempt has abandoned its key
+	Export  Kind = iota // the export looks wrong, usually compared with the previous month
+	Fall                // the number of accounts labelled as reported fell sharply
+	Key                 // an attempt has abandoned its key
+	Mangled             // there is no model, and a spreadsheet appears to have changed the ids of reports
 )
 
 // Alarm describes one anomaly. Two alarms are equal if they have the same message.
@@ -38,6 +39,16 @@ func NewFall(from, to int) Alarm {
 	message := fmt.Sprintf("%s from %d to %d: lines are missing, or the word for a report has changed",
 		fallSubject, from, to)
 	return Alarm{Kind: Fall, Subject: fallSubject, Message: message}
+}
+
+// mangledSubject is the prefix that identifies a stored message as a [Mangled] alarm.
+const mangledSubject = "the labels train no model"
+
+// NewMangled returns the alarm about reports that are lost for training.
+func NewMangled(reports int) Alarm {
+	message := fmt.Sprintf("%s: a spreadsheet seems to have dropped leading zeros or rounded the id in %d of the "+
+		"reports. Restore the ids as text", mangledSubject, reports)
+	return Alarm{Kind: Mangled, Subject: mangledSubject, Message: message}
 }
 
 // keySubject is the prefix that identifies a stored message as a [Key] alarm.
@@ -71,8 +82,11 @@ func (a *Alarm) UnmarshalText(text []byte) error {
 	} else {
 		*a = NewExport(message)
 	}
-	if a.Subject == keySubject {
+	switch a.Subject {
+	case keySubject:
 		a.Kind = Key
+	case mangledSubject:
+		a.Kind = Mangled
 	}
 	return nil
 }

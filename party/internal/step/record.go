@@ -50,6 +50,9 @@ type Record struct {
 	TrainOn    []string `json:"train_on,omitempty"`    // additional labels that mean "reported"
 	Alerts     int      `json:"alerts,omitempty"`      // configured number of alerts; used by analysis.Read
 
+	// OutcomesFile is the path of the saved copy of the outcomes. Releases up to 0.8.0 omit it.
+	OutcomesFile string `json:"outcomes_file,omitempty"`
+
 	// Results holds the sizes with which release 0.7.0 wrote the session's result files, by name.
 	// No other release sets it.
 	Results map[string]int64 `json:"results,omitempty"`
@@ -104,6 +107,15 @@ func (r Record) AlarmCode() string {
 	}
 	digest := schema.Digest("riskprop/v1 alarms", []byte(r.Export), []byte(strings.Join(r.Alarms.Messages(), "\n")))
 	return hex.EncodeToString(digest[:4])
+}
+
+// AddAlarm adds an alarm to a record that has replaced old. Like [Record.Rebuilt], it withdraws the
+// acceptance if the alarm is new.
+func (r *Record) AddAlarm(a alarm.Alarm, old Record) {
+	r.Alarms = append(r.Alarms, a)
+	if !slices.Contains(old.Alarms, a) {
+		r.Accepted = ""
+	}
 }
 
 // Rebuilt returns the record that replaces r when the data are prepared again. Alarms stay accepted

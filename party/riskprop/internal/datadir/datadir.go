@@ -56,10 +56,15 @@ func (f *Folders) Cache(dir string) cache.Reader {
 	return cache.Reader{Dir: cache.Dir(dir), Write: !f.DryRun, Progress: notify.Reading(f.Hooks), Failed: f.CacheFailed}
 }
 
-// LabelsPath returns the path of the bank's labels file, for storing in dir's record. It is
-// relative to dir if possible, so that the bank's folders can be moved together. The parent of dir
-// must exist.
-func (f *Folders) LabelsPath(dir string) string {
+// LabelPaths returns the paths of the bank's labels file and of the saved copy of its outcomes, for
+// storing in dir's record. The parent of dir must exist.
+func (f *Folders) LabelPaths(dir string) (labels, saved string) {
+	return relativeTo(dir, f.Config.Monthly.Labels), relativeTo(dir, f.Config.Store().OutcomesFile())
+}
+
+// relativeTo returns file relative to dir if possible, so that the bank's folders can be moved
+// together.
+func relativeTo(dir, file string) string {
 	resolve := func(path string) string {
 		path, _ = filepath.Abs(path) // a failure surfaces later, when the path is opened
 		if parent, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
@@ -67,19 +72,20 @@ func (f *Folders) LabelsPath(dir string) string {
 		}
 		return path
 	}
-	labels := resolve(f.Config.Monthly.Labels)
-	if relative, err := filepath.Rel(resolve(dir), labels); err == nil {
-		labels = relative
+	file = resolve(file)
+	if relative, err := filepath.Rel(resolve(dir), file); err == nil {
+		file = relative
 	}
-	return filepath.ToSlash(labels)
+	return filepath.ToSlash(file)
 }
 
-// PointToLabels stores the configured labels path, train_on setting and number of alerts in record.
+// PointToLabels stores the paths of the labels, the train_on setting and number of alerts in record.
 // If record changed, it is saved in dir. The stored path overrides the labels symlink that release
 // 0.3.0 placed in dir, even if restoring a backup has turned that link into a regular file.
 func (f *Folders) PointToLabels(dir string, record *step.Record) error {
-	if record.LabelsFile == f.LabelsPath(dir) && slices.Equal(record.TrainOn, f.Config.Monthly.TrainOn) &&
-		record.Alerts == f.Config.Monthly.Alerts {
+	labels, saved := f.LabelPaths(dir)
+	if record.LabelsFile == labels && record.OutcomesFile == saved &&
+		slices.Equal(record.TrainOn, f.Config.Monthly.TrainOn) && record.Alerts == f.Config.Monthly.Alerts {
 		return nil
 	}
 	old := filepath.Join(dir, config.LabelsFile)
@@ -87,7 +93,8 @@ func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 		f.Hooks.Notify(client.Warning, "%s is no longer used and can be removed: the labels are in %s",
 			old, f.Config.Monthly.Labels)
 	}
-	record.LabelsFile = f.LabelsPath(dir)
+	record.LabelsFile = labels
+	record.OutcomesFile = saved
 	record.TrainOn = f.Config.Monthly.TrainOn
 	record.Alerts = f.Config.Monthly.Alerts
 	return store.WriteRecord(dir, *record)

@@ -115,6 +115,9 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 				cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails)))
 		}
 	}
+	if s != nil && s.lostReports > 0 {
+		record.AddAlarm(alarm.NewMangled(s.lostReports), old)
+	}
 	if next.Kind == step.Reuse && HasModelScores(b.Folders.Dir(month)) && !HasModelScores(dir) {
 		return fmt.Errorf("the data of %s were scored by a model that is no longer available: restore the export to %s",
 			month, b.Exports.dir(month))
@@ -122,7 +125,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	if b.Folders.DryRun {
 		b.Folders.Stage(month, dir)
 	}
-	record.LabelsFile = b.Folders.LabelsPath(b.Folders.Dir(month))
+	record.LabelsFile, record.OutcomesFile = b.Folders.LabelPaths(b.Folders.Dir(month))
 	record.TrainOn = b.Config.Monthly.TrainOn
 	record.Written = describeFiles(dir)
 	if err := store.WriteRecord(dir, record); err != nil || b.Folders.DryRun {

@@ -31,6 +31,8 @@ type scorer struct {
 
 	// earlierFolder returns an earlier month's up-to-date data folder, or "" if none is usable.
 	earlierFolder func(ctx context.Context, month store.Month, needed ...string) (string, error)
+
+	lostReports int // set by learn if it has no reports to train on; see mangledReports
 }
 
 // alarms returns an alarm if training is enabled and the number of reported accounts has fallen
@@ -130,6 +132,7 @@ func (s *scorer) learn(ctx context.Context, current learn.Month, record *step.Re
 	}
 	if scoring.Model == nil || scoring.Model.Reported == 0 {
 		record.Trained = nil
+		s.lostReports = mangledReports(s.training.outcomes.Journal, current.Ledger)
 	}
 	s.warnOfUnusedWords()
 	s.describeModel(scoring.Model, record.Trained)

@@ -13,6 +13,7 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/mangled"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/notify"
@@ -55,7 +56,7 @@ func (r *Reader) Read() *Snapshot {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	source := config.LabelSource{Path: r.config.Monthly.Labels, TrainOn: r.config.Monthly.TrainOn, Monthly: true,
-		EveryLine: r.everyLine, Program: r.Program}
+		EveryLine: r.everyLine, Program: r.Program, Saved: r.kept.path}
 	formatFile := filepath.Join(filepath.Dir(source.Path), config.LabelFormatFile)
 	if r.last != nil && fileDigest(source.Path)+fileDigest(formatFile)+r.kept.stamp() == r.inputs {
 		return r.last // unchanged; avoid loading the labels into memory again
@@ -178,6 +179,10 @@ func (r *Reader) notifyChange(o *Snapshot) {
 		if o.Fall != nil {
 			notices = append(notices, o.Fall.Message)
 		}
+	}
+	if errors.Is(o.Journal.Err(), mangled.Err) {
+		notices = append(slices.Clip(notices), fmt.Sprintf("a spreadsheet has changed ids in %s, so their saved "+
+			"outcomes stay in force: restore the ids as text, as listed in %s", o.Journal.Name, r.kept.path))
 	}
 	source := config.LabelSource{Path: o.Journal.Name}
 	for _, notice := range slices.Concat(notices, source.Ignored(filepath.Dir(source.Path))) {

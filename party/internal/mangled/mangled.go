@@ -1,0 +1,67 @@
+// Package mangled predicts what a spreadsheet makes of an account id that it takes for a number. It
+// drops the leading zeros, and keeps only 15 significant digits.
+package mangled
+
+import (
+	"errors"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Err is wrapped by errors about an id that a spreadsheet appears to have changed.
+var Err = errors.New("a spreadsheet has dropped leading zeros or rounded the id")
+
+// precision is the number of significant digits that a spreadsheet keeps.
+const precision = 15
+
+// IsNumber reports whether id consists of digits.
+func IsNumber(id string) bool { return id != "" && strings.Trim(id, "0123456789") == "" }
+
+// ExcessDigits returns the digits of id beyond a spreadsheet's precision. It returns "" if id is
+// short enough, or is not a number.
+func ExcessDigits(id string) string {
+	if id = strings.TrimLeft(id, "0"); len(id) <= precision || !IsNumber(id) {
+		return ""
+	}
+	return id[precision:]
+}
+
+// LooksRounded reports whether id is a long number that has only zeros beyond a spreadsheet's
+// precision.
+func LooksRounded(id string) bool {
+	excess := ExcessDigits(id)
+	return excess != "" && id[0] != '0' && strings.Trim(excess, "0") == ""
+}
+
+// Forms returns the other ids that a spreadsheet may turn id into.
+func Forms(id string) []string {
+	number := strings.TrimLeft(id, "0")
+	if number == "" || !IsNumber(number) {
+		return nil
+	}
+	forms := []string{number}
+	if len(number) > precision {
+		zeros := strings.Repeat("0", len(number)-precision)
+		double, long := nearestFloat(number, 53), nearestFloat(number, 64)
+		forms = append(forms,
+			number[:precision]+zeros,     // Excel truncates
+			round(number), round(double), // LibreOffice rounds, from the nearest float64
+			double, long) // Gnumeric writes all digits of the float that it was built with
+	}
+	slices.Sort(forms)
+	return slices.DeleteFunc(slices.Compact(forms), func(form string) bool { return form == id })
+}
+
+// nearestFloat returns the value nearest to number that has the given number of significant bits.
+func nearestFloat(number string, bits uint) string {
+	value, _ := new(big.Float).SetPrec(bits).SetString(number) // cannot fail for digits
+	return value.Text('f', 0)
+}
+
+// round rounds a long number to a spreadsheet's precision, half up.
+func round(number string) string {
+	kept, _ := strconv.ParseUint(number[:precision+1], 10, 64) // cannot fail for 16 digits
+	return strconv.FormatUint((kept+5)/10, 10) + strings.Repeat("0", len(number)-precision)
+}
