@@ -10,7 +10,9 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
+	"riskprop/bus/disk"
 	"riskprop/party/human"
+	"riskprop/party/internal/mangled"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -48,14 +50,14 @@ type Move struct {
 }
 
 // Compare compares two runs of a bank. Each argument is a run's folder, or a scores.csv with
-// run.json beside it.
+// run.json beside it. It reads those files as they are now, with any edits.
 func Compare(run1, run2 string) (*Comparison, error) {
 	var runs [2]Run
 	var scores [2][]ledger.Score
 	paths := [2]string{findScores(run1), findScores(run2)}
 	for i, path := range paths {
 		var err error
-		if runs[i], scores[i], err = readStored(path); err != nil {
+		if runs[i], scores[i], err = readStored(path, disk.ReadText); err != nil {
 			return nil, err
 		}
 	}
@@ -86,15 +88,18 @@ func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 		return next[run] == len(scores[run]) || scores[run][next[run]].ID != id
 	}
 	onlyFirst := make(map[string]string)
+	var unshared [2][]string
 	for _, s := range scores[0] {
 		if missing(1, s.ID) {
 			onlyFirst[strings.TrimLeft(ledger.NormalizeID(s.ID), "0")] = s.ID
+			unshared[0] = append(unshared[0], s.ID)
 		}
 	}
 	for i, s := range scores[1] {
 		if !missing(0, s.ID) {
 			continue
 		}
+		unshared[1] = append(unshared[1], s.ID)
 		switch first, similar := onlyFirst[strings.TrimLeft(ledger.NormalizeID(s.ID), "0")]; {
 		case similar && ledger.NormalizeID(first) == ledger.NormalizeID(s.ID):
 			scores[1][i].ID = first
@@ -108,7 +113,35 @@ func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 				paths[1], human.Printable(s.ID), paths[0])
 		}
 	}
+	for run := range scores {
+		if id, rounded := findRounded(unshared[1-run], scores[run]); id != "" {
+			return fmt.Errorf("%s has account %s where %s has %s: the ids were rounded; restore the original files",
+				paths[1-run], id, paths[run], rounded)
+		}
+	}
 	return nil
+}
+
+// findRounded returns one of ids that appears in scores only in rounded form, and that form. Real
+// accounts may differ in just their last digits, so it finds nothing unless all long ids in scores
+// look rounded, as they do after a spreadsheet has saved them.
+func findRounded(ids []string, scores []ledger.Score) (id, rounded string) {
+	listed := make(map[string]bool)
+	for _, s := range scores {
+		if mangled.LooksRounded(s.ID) {
+			listed[s.ID] = true
+		} else if mangled.ExcessDigits(s.ID) != "" {
+			return "", ""
+		}
+	}
+	for _, id := range ids {
+		for _, form := range mangled.Forms(id) {
+			if listed[form] {
+				return id, form
+			}
+		}
+	}
+	return "", ""
 }
 
 // settings returns the parameters that determine the scores and which scores are released.

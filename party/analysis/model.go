@@ -7,6 +7,7 @@ import (
 	"math"
 	"path/filepath"
 
+	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger/tabular"
@@ -37,7 +38,7 @@ func (r *Result) readCauses() (causeMap, error) {
 	at, found := 0, false
 	var someCurrent, someOutdated bool
 	shared := make(map[cause]cause) // intern causes, since a CSV field keeps its whole row in memory
-	err := eachRow(path, []string{"id", "score", "behaviour", "level"}, 4, func(cells []string) error {
+	err := eachRow(path, disk.ReadText, []string{"id", "score", "behaviour", "level"}, 4, func(cells []string) error {
 		score, err := tabular.ParseScore(cells[1])
 		if err != nil {
 			return err

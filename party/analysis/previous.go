@@ -87,12 +87,13 @@ func (r *Result) compareRuns(a, b store.Run) int {
 var ErrOtherAccounts = errors.New("no accounts in common with this run")
 
 // Follow links r to an earlier run of the bank, whose scores.csv or folder is path. Open alerts
-// that were also alerts in that run are marked as repeated. If its cases.csv is missing or
-// unreadable, its alerts are estimated from its scores. Errors may contain account ids.
+// that were also alerts in that run are marked as repeated. A table that has changed is read from
+// its original, with a call of r.Warn. If cases.csv is missing or unreadable and has no original,
+// the alerts are estimated from the scores. Errors may contain account ids.
 func (r *Result) Follow(path string) error {
 	path = findScores(path)
 	dir := filepath.Dir(path)
-	run, scores, err := readStored(path)
+	run, scores, err := readStored(path, asWritten(r.Warn))
 	switch {
 	case err != nil:
 		return err
@@ -169,7 +170,7 @@ func inferAlerts(run Run, scores []ledger.Score) map[int]bool {
 // unreadable.
 func (r *Result) readAlerts(path string, scores []ledger.Score) map[int]bool {
 	alerts := make(map[int]bool)
-	err := eachRow(path, []string{"id", "role"}, 2, func(cells []string) error {
+	err := eachRow(path, asWritten(r.Warn), []string{"id", "role"}, 2, func(cells []string) error {
 		if alert, err := isAlert(cells[1]); !alert {
 			return err
 		}

@@ -158,7 +158,7 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 func (m *Month) markForgotten(months config.Forgotten, items []store.Item) error {
 	locked := make(map[store.Month]bool)
 	for _, item := range items {
-		if item.Own == nil || locked[item.Month] {
+		if item.Own == nil || item.Month == "" || locked[item.Month] {
 			continue
 		}
 		unlock, err := m.files().Lock(item.Month)
@@ -181,7 +181,7 @@ func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Er
 		}
 	}
 	for _, item := range items {
-		if item.Month == "" {
+		if item.Month == "" && item.Own == nil {
 			leave("undated", item.Path)
 			continue
 		}

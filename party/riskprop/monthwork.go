@@ -85,23 +85,14 @@ func newMonthWork(m *Month, cacheFailed func(error)) *monthWork {
 
 // run processes the month and returns the value for [MonthOutcome.State], or "" on failure.
 func (w *monthWork) run(ctx context.Context) (state string, err error) {
-	if w.terms, err = w.Config.Invitation.Terms(w.Name()); err != nil {
+	if err := w.setUp(); err != nil {
 		return "", err
 	}
 	if err := datadir.CheckKept(w.Config, w.month); errors.Is(err, datadir.ErrForgotten) {
 		w.Hooks.Notify(Info, "Nothing to do: %v.", err)
 		return "forgotten", nil
 	}
-	w.terms.Session = w.Session
-	options := inputs.Options{Config: w.Config, ConfigFile: w.configFile, Month: w.month, Terms: w.terms,
-		Exports: w.exports, Folders: w.folders, Notifier: w.notifier}
-	w.inputs = inputs.NewReader(options, w.labels)
-	w.builder = inputs.NewBuilder(options, w.Program)
-	w.reports = &monthreport.Writer{Config: w.Config, Folders: w.folders, Labels: w.labels, Notifier: w.notifier}
-	w.local = w.reports.Local(w.terms)
-	err = w.folders.WithLock(w.month, func() (err error) {
-		defer w.builder.Close()
-		defer w.cleanUp()
+	err = w.withLock(func() (err error) {
 		if w.Accept {
 			state, err = w.accept()
 		} else {
@@ -115,6 +106,30 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		return "running", nil
 	}
 	return state, err
+}
+
+// setUp looks up the month's terms, and creates the readers and writers that depend on them.
+func (w *monthWork) setUp() (err error) {
+	if w.terms, err = w.Config.Invitation.Terms(w.Name()); err != nil {
+		return err
+	}
+	w.terms.Session = w.Session
+	options := inputs.Options{Config: w.Config, ConfigFile: w.configFile, Month: w.month, Terms: w.terms,
+		Exports: w.exports, Folders: w.folders, Notifier: w.notifier}
+	w.inputs = inputs.NewReader(options, w.labels)
+	w.builder = inputs.NewBuilder(options, w.Program)
+	w.reports = &monthreport.Writer{Config: w.Config, Folders: w.folders, Labels: w.labels, Notifier: w.notifier}
+	w.local = w.reports.Local(w.terms)
+	return nil
+}
+
+// withLock calls work while holding the month's lock, and then releases what work has acquired.
+func (w *monthWork) withLock(work func() error) error {
+	return w.folders.WithLock(w.month, func() error {
+		defer w.builder.Close()
+		defer w.cleanUp()
+		return work()
+	})
 }
 
 func (w *monthWork) cleanUp() {
@@ -141,6 +156,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		}
 		next := step.Next(s)
 		if !refreshed && next.Kind != step.Idle {
+			w.reports.MendTables(w.month)
 			w.reports.RefreshPrevious(w.month, w.dropLedger)
 		}
 		w.session = cmp.Or(next.Session, w.session)
@@ -150,6 +166,9 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 			if err := w.builder.Repair(ctx, w.inputs.Training(), w.late, store.DataFiles...); err != nil {
 				w.Hooks.Notify(Warning, "%v", err) // not fatal, since the results are intact
 			}
+		}
+		if (next.Kind == step.Done || next.Kind == step.NoExport) && !w.DryRun {
+			w.recoverPrevious(ctx)
 		}
 		if next.Kind.Ends() {
 			return w.end(s, next)

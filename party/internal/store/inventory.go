@@ -123,6 +123,15 @@ func hasOrphanCopies(r Run) bool {
 	return r.Missing() && item.Copies != nil
 }
 
+// hasOrphanOriginals reports whether r's folder contains originals, but none of the results in l.
+// Releases up to 0.8.0 leave the originals behind when they delete the results.
+func hasOrphanOriginals(r Run, l layout) bool {
+	item, _ := l.classify(r.Dir) // an unreadable folder is treated as foreign
+	files := slices.DeleteFunc(item.Own, func(path string) bool { return filepath.Base(path) == checksumsFile })
+	isOther := func(path string) bool { return filepath.Ext(path) != originalExt } // includes files being written
+	return len(files) > 0 && !slices.ContainsFunc(files, isOther)
+}
+
 // addData adds month m's data folder, its siblings, and the siblings of its parent folders below
 // the data root. Entries directly in the root are skipped unless their names contain m.
 func (v *inventory) addData(m Month) {
@@ -175,6 +184,8 @@ func (v *inventory) addRuns() {
 		}
 		unidentified := r.Err != nil && !shared && !strings.HasPrefix(name, ".")
 		switch {
+		case atRunDir && (m == "" || v.include(m)) && hasOrphanOriginals(r, runLayout):
+			v.addFolder(m, r.Dir, runLayout)
 		case m == "" && (own || unidentified):
 			v.addForeign(m, r.Dir)
 		case !v.include(m) && v.include(named) && !joint:
@@ -182,7 +193,8 @@ func (v *inventory) addRuns() {
 		case !v.include(m):
 		case joint:
 			v.addFolder(m, r.Dir, runLayout)
-		case r.Dir == v.LocalDir(m) && ((own && r.Local != nil) || isEmpty(r.Dir) || hasOrphanCopies(r)):
+		case r.Dir == v.LocalDir(m) && ((own && r.Local != nil) || isEmpty(r.Dir) || hasOrphanCopies(r) ||
+			hasOrphanOriginals(r, localLayout)):
 			v.addFolder(m, r.Dir, localLayout)
 		default:
 			v.addForeign(m, r.Dir)

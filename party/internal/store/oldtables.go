@@ -41,7 +41,7 @@ func (t Tables) recordedSize(path string) int64 {
 func isAsOldAsItsRun(path string) bool {
 	const tolerance = 2 * time.Second // for coarse timestamps, and for folders that were copied
 	dir, name := filepath.Split(path)
-	companions := []string{"cases.graphml", "local-cases.graphml"}
+	companions := []string{graphFile, localGraph}
 	if !strings.HasSuffix(name, casesFile) { // a rebuilt report has new cases, but leaves these files
 		companions = append(companions, runFile, "alerts.json", "local-alerts.json")
 	}

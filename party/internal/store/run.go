@@ -145,10 +145,14 @@ func (r Run) Month() Month {
 	return MonthOf(r.Session, r.Covers())
 }
 
-// Written returns the modification time of scores.csv. It returns the zero time if there is no such
-// file, as in a local report.
+// Written returns the modification time of scores.csv or, if a readable run has lost that, of its
+// original. It returns the zero time if there is no such file, as in a local report.
 func (r Run) Written() time.Time {
-	info, err := os.Stat(filepath.Join(r.Dir, scoresFile))
+	path := filepath.Join(r.Dir, scoresFile)
+	info, err := os.Stat(path)
+	if err != nil && r.Err == nil {
+		info, err = os.Stat(originalOf(path))
+	}
 	if err != nil {
 		return time.Time{}
 	}

@@ -46,3 +46,17 @@ func TestWindowsOpenFileKeepsFolders(t *testing.T) {
 	must(t, replace())
 	wantFiles(t, "data/2026-10/.a.replaced/accounts.csv=old", accounts+"=new", other+"=1")
 }
+
+func TestWindowsOpenTableIsReadFromItsOriginal(t *testing.T) {
+	newResults(t)
+	must(t, Write(casesPath, []byte("edited")))
+	wantBlocked(t, casesPath, func() error {
+		wantTable(t, casesPath, writtenCases, true)
+		return disk.Output{Dir: runDir}.Write(resultFiles(Tables{}, writtenScores, writtenRun, "next")...)
+	})
+	wantTable(t, casesPath, writtenCases, true)
+	must(t, disk.Output{Dir: runDir}.Write(resultFiles(Tables{}, writtenScores, writtenRun, "next")...))
+	wantCopies(t, "edited")
+	must(t, os.Remove(casesPath))
+	wantTable(t, casesPath, "next", true)
+}

@@ -69,7 +69,7 @@ func TestOnlyEditedTablesAreKept(t *testing.T) {
 func TestInterruptedReplacementLeavesNoCopy(t *testing.T) {
 	newBank(t, map[string]string{"staged": "second"})
 	replaceCases(t, "first")
-	must(t, Tables{}.beforeRename("staged", runDir+casesFile))
+	must(t, Tables{}.beforeRename("staged", runDir+casesFile, nil))
 	replaceCases(t, "third")
 	wantCopies(t)
 }

@@ -81,14 +81,15 @@ func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*hi
 	h.addErrors("", append(errs, err)...)
 	if p.Monthly != nil {
 		h.NotSearched = append(h.NotSearched, p.Monthly.Exports)
-		h.addLabels("", config.LabelSource{Path: p.Monthly.Labels, TrainOn: p.Monthly.TrainOn, Monthly: true})
+		h.addLabels("", config.LabelSource{Path: p.Monthly.Labels, TrainOn: p.Monthly.TrainOn, Monthly: true,
+			Saved: p.Store().OutcomesFile()})
 	}
 	for _, month := range slices.Sorted(maps.Keys(stored)) {
 		if err := context.Cause(ctx); err != nil {
 			return nil, err
 		}
 		u.Show("  searching %s …", month)
-		h.addMonth(month, stored[month])
+		h.addMonth(u, month, stored[month])
 	}
 	slices.Sort(h.Files)
 	h.Files = slices.Compact(h.Files)
@@ -104,7 +105,7 @@ func (h *history) addErrors(month string, errs ...error) {
 	}
 }
 
-func (h *history) addMonth(month string, stored []storedPath) {
+func (h *history) addMonth(u *ui.UI, month string, stored []storedPath) {
 	if month != "" {
 		h.Searched = append(h.Searched, month)
 	}
@@ -119,7 +120,7 @@ func (h *history) addMonth(month string, stored []storedPath) {
 	for _, s := range stored {
 		if s.data != "" &&
 			containsAny(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
-			used, err := h.addRun(month, s.data, s.path)
+			used, err := h.addRun(u, month, s.data, s.path)
 			h.addErrors(month, err)
 			data = slices.DeleteFunc(data, func(dir string) bool { return dir == used })
 			runtime.GC() // free this run's ledger before loading the next run
@@ -171,11 +172,12 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 }
 
 // addRun adds the account's rows for the run stored in dir, and returns the run's data folder.
-func (h *history) addRun(month, data, dir string) (string, error) {
+func (h *history) addRun(u *ui.UI, month, data, dir string) (string, error) {
 	r, err := analysis.Read(data, dir)
 	if err != nil {
 		return "", err
 	}
+	warnOfOriginals(u, r)
 	run := historyRow{Month: month, Kind: "joint", Session: r.Run.Session, SupersededBy: r.Run.SupersededBy,
 		Data: filepath.Clean(data), Scores: dir, Currency: r.Currency()}
 	if r.Run.Session == "" {

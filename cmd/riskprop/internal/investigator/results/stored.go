@@ -95,7 +95,7 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Warn = u.Warn
+	warnOfOriginals(u, r)
 	if s.loaded != nil && s.loaded.Session != "" {
 		r.Config = s.loaded.File
 	}
@@ -107,6 +107,14 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 		u.Warn("%s has no joint result, only a local report from the bank's own data", s.folder())
 	}
 	return r, nil
+}
+
+// warnOfOriginals tells the user whenever r is using the original of a table that has changed.
+func warnOfOriginals(u *ui.UI, r *analysis.Result) {
+	r.Warn = u.Warn
+	if warning := r.OriginalWarning(); warning != "" {
+		u.Warn("%s", warning)
+	}
 }
 
 // read is like open, and also reads the current labels.

@@ -1,0 +1,58 @@
+package riskprop
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
+	"riskprop/schema"
+)
+
+// recoverPrevious recovers the previous month's scores from the log if they are lost, so that this
+// month can be compared with them. A timer never runs a finished month again. Call it only when
+// this month has nothing left to do, since the other banks must not wait for it.
+func (w *monthWork) recoverPrevious(ctx context.Context) {
+	month := w.reports.LostBefore(w.month)
+	if month == "" {
+		return
+	}
+	m, err := LoadMonth(w.configFile, string(month))
+	if err == nil {
+		m.Conn = w.Conn
+		m.Hooks = w.Hooks
+		m.Program = w.Program
+		m.Detailed = w.Detailed
+		err = newMonthWork(m, w.folders.CacheFailed).recoverScores(ctx)
+	}
+	if err != nil && !errors.Is(err, store.ErrLocked) {
+		w.Hooks.Notify(Warning, "cannot recover the scores of %s (the next run will retry): %v", month, err)
+	}
+}
+
+// recoverScores replays the month's finished session. Unlike run, it does not wait for the servers
+// to come up or for other banks, and it begins no session.
+func (w *monthWork) recoverScores(ctx context.Context) error {
+	if err := w.setUp(); err != nil {
+		return err
+	}
+	return w.withLock(func() error {
+		if err := w.open(ctx); err != nil {
+			return err
+		}
+		if err := w.dial(ctx, shortWait); err != nil {
+			return err
+		}
+		s, err := w.snapshot()
+		if err != nil || s.Results {
+			return err
+		}
+		next, last := step.Next(s), s.Fold.Last(s.Self)
+		if next.Kind != step.TakePart || last.Session != next.Session || last.State != schema.MonthDone {
+			return errors.New("the log does not show that month's session as finished: restore scores.csv from a backup")
+		}
+		err = w.takePart(ctx, next)
+		return cmp.Or(err, w.sessionErr)
+	})
+}
