@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"riskprop/bus/disk"
 	"riskprop/party/dates"
@@ -48,18 +49,22 @@ func LabelsOf(dir string) LabelSource {
 	if err != nil || s.Path == "" {
 		return LabelSource{Path: resolveLabelFile(filepath.Join(dir, LabelsFile))}
 	}
+	bank, _, _ := strings.Cut(filepath.Base(dir), ".") // the folder is BANK or BANK.SESSION
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
 		dir = resolved
 	}
 	s.Path = resolveLabelFile(recordedPath(dir, s.Path))
 	s.Saved = recordedPath(dir, record.OutcomesFile)
+	if record.OutcomesFile == "" { // for a month of an earlier release, try where "riskprop join" puts it
+		s.Saved = store.Bank{Name: bank, State: filepath.Dir(s.Path)}.OutcomesFile()
+	}
 	return s
 }
 
-// recordedPath resolves a path from the monthly.json in dir. An empty path stays empty.
+// recordedPath resolves a path from the monthly.json in dir.
 func recordedPath(dir, path string) string {
 	path = filepath.FromSlash(path)
-	if path == "" || filepath.IsAbs(path) {
+	if filepath.IsAbs(path) {
 		return path
 	}
 	return filepath.Join(dir, path)

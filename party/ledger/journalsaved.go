@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"fmt"
 	"hash/maphash"
 	"slices"
@@ -14,6 +13,31 @@ import (
 type outcomeKey struct {
 	id, meaning string
 	date        Date
+}
+
+// origins maps an id that a spreadsheet may have produced to up to two saved ids that it may come
+// from. Since a spreadsheet also turns a month into its first day, the dates are months.
+type origins map[outcomeKey][]string
+
+func (o origins) add(key outcomeKey, saved string) {
+	if len(o[key]) < 2 && !slices.Contains(o[key], saved) {
+		o[key] = append(o[key], saved)
+	}
+}
+
+// describe returns what e's id was before a spreadsheet changed it, or "" if it has no origin.
+func (o origins) describe(e Event) string {
+	saved := o[outcomeKey{e.ID, e.Meaning, e.Date / 100}]
+	if saved == nil {
+		saved = o[outcomeKey{id: e.ID}]
+	}
+	switch len(saved) {
+	case 0:
+		return ""
+	case 1:
+		return Quote(saved[0])
+	}
+	return "one of several saved ids, such as " + Quote(saved[0]) + " and " + Quote(saved[1])
 }
 
 // compareWithSaved finds the lines whose id a spreadsheet has changed since j.Format.Saved were
@@ -35,16 +59,17 @@ func (j *Journal) compareWithSaved(t *Table) {
 		unmatched[event(e)]++
 		unmatched[account(e)] = 1
 	}
-	origins := make(map[outcomeKey]string) // the saved id that a new line may come from
+	missing := make(origins)
 	for e := range j.Format.Saved {
 		if unmatched[event(e)] > 0 {
 			unmatched[event(e)]--
 			continue
 		}
 		for _, form := range mangled.Forms(e.ID) {
-			origins[outcomeKey{form, e.Meaning, e.Date}] = e.ID
+			missing.add(outcomeKey{form, e.Meaning, e.Date / 100}, e.ID)
+			missing.add(outcomeKey{form, e.Meaning, BadDate / 100}, e.ID) // the date may have become a number
 			if unmatched[account(e)] == 0 {
-				origins[outcomeKey{id: form}] = e.ID
+				missing.add(outcomeKey{id: form}, e.ID)
 			}
 		}
 	}
@@ -52,12 +77,10 @@ func (j *Journal) compareWithSaved(t *Table) {
 	for _, e := range j.Events {
 		isNew := unmatched[event(e)] > 0
 		unmatched[event(e)]--
-		origin := cmp.Or(origins[outcomeKey{e.ID, e.Meaning, e.Date}], origins[outcomeKey{id: e.ID}])
-		if isNew && origin != "" {
+		if origin := missing.describe(e); isNew && origin != "" {
 			t.line = e.Line
-			j.BadLines.Add(t.errorf(journalID, "%w: %s was %s. Restore it as text. To change it on purpose, add the "+
-				"old line again, and remove that after the next run of riskprop monthly",
-				mangled.Err, Quote(e.ID), Quote(origin)))
+			j.BadLines.Add(t.errorf(journalID, "%w: %s was %s. Restore it as text. To change it on purpose, remove "+
+				"the line, and add it again after the next run of riskprop monthly", mangled.Err, Quote(e.ID), origin))
 			continue
 		}
 		if isNew && mangled.LooksRounded(e.ID) {
@@ -88,6 +111,6 @@ func (j *Journal) ambiguousIDs(l *Ledger) []string {
 	ambiguous := slices.DeleteFunc(slices.Clone(j.rounded), func(e Event) bool { return candidates[e.ID] < 2 })
 	return firstFew(j, ambiguous, shown, "new ids that look rounded", func(e Event) string {
 		return fmt.Sprintf("%s:%d: this new id looks rounded by a spreadsheet, and could mean any of %d accounts: "+
-			"compare it with the id in the report, and enter it as text", j.Name, e.Line, candidates[e.ID])
+			"if the report shows another id, enter that as text", j.Name, e.Line, candidates[e.ID])
 	})
 }

@@ -79,7 +79,7 @@ func relativeTo(dir, file string) string {
 	return filepath.ToSlash(file)
 }
 
-// PointToLabels stores the paths of the labels, the train_on setting and number of alerts in record.
+// PointToLabels stores the paths of the labels, train_on and the number of alerts in record.
 // If record changed, it is saved in dir. The stored path overrides the labels symlink that release
 // 0.3.0 placed in dir, even if restoring a backup has turned that link into a regular file.
 func (f *Folders) PointToLabels(dir string, record *step.Record) error {

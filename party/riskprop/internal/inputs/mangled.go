@@ -1,39 +1,63 @@
 package inputs
 
 import (
+	"slices"
+
 	"riskprop/party/internal/mangled"
+	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
 
-// mangledReports counts the reports in j that cannot train a model on l because a spreadsheet
-// appears to have changed their ids. The saved copy of the outcomes does not catch these if they
-// were mangled before riskprop first read them. The result is 0 if j has too few reports for a model
-// anyway.
-func mangledReports(j *ledger.Journal, l *ledger.Ledger) (lost int) {
-	reports := 0
-	lines := make(map[string]int) // reports by numeric id
-	for _, e := range j.Events {
-		if e.Meaning != ledger.Reported {
-			continue
-		}
-		reports++
-		if mangled.IsNumber(e.ID) {
-			lines[e.ID]++
+// trainableReports returns the ids of the reports whose month has data to train on, once for each
+// line.
+func (s *scorer) trainableReports() (ids []string) {
+	months := []string{"", string(s.Month)} // an undated report is assigned a month
+	for _, month := range s.Month.History() {
+		if store.Exists(s.Folders.Dir(month)) {
+			months = append(months, string(month))
 		}
 	}
-	if reports < learn.MinReported || len(lines) == 0 {
+	for _, e := range s.training.outcomes.Journal.Events {
+		if e.Meaning == ledger.Reported && slices.Contains(months, ledger.Outcome{Date: e.Date}.Month()) {
+			ids = append(ids, e.ID)
+		}
+	}
+	return ids
+}
+
+// mangledReports estimates how many more of accounts would be among the reported ids if no
+// spreadsheet had changed those. The saved copy of the outcomes does not catch ids that were
+// mangled before riskprop first read them. The result is 0 if there would still be too few for a
+// model.
+func mangledReports(ids []string, accounts []ledger.Account) (lost int) {
+	if len(ids) < learn.MinReported {
 		return 0
 	}
-	for _, a := range l.Accounts {
-		for _, form := range mangled.Forms(a.ID) {
-			if _, exists := l.Index(form); exists { // one of the reports may really be about that account
-				lost += max(lines[form]-1, 0)
-			} else {
-				lost += lines[form]
-			}
-			delete(lines, form)
+	lines := make(map[string]int) // lines that are not yet attributed to an account, by id
+	for _, id := range ids {
+		lines[id]++
+	}
+	found := make(map[string]bool)
+	hasIntact := false // whether an id has survived that a spreadsheet would have changed
+	for _, a := range accounts {
+		if lines[a.ID] > 0 {
+			lines[a.ID]--
+			found[a.ID] = true
+			hasIntact = hasIntact || (mangled.Forms(a.ID) != nil && !mangled.LooksRounded(a.ID))
 		}
+	}
+	// Further lines for a real account are repeated reports, unless the whole file was mangled.
+	isSuspect := func(form string) bool { return lines[form] > 0 && !(found[form] && hasIntact) }
+	for _, a := range accounts {
+		forms := mangled.Forms(a.ID)
+		if at := slices.IndexFunc(forms, isSuspect); at >= 0 && !found[a.ID] {
+			lines[forms[at]]--
+			lost++
+		}
+	}
+	if len(found)+lost < learn.MinReported {
+		return 0
 	}
 	return lost
 }

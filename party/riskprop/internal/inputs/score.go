@@ -132,7 +132,7 @@ func (s *scorer) learn(ctx context.Context, current learn.Month, record *step.Re
 	}
 	if scoring.Model == nil || scoring.Model.Reported == 0 {
 		record.Trained = nil
-		s.lostReports = mangledReports(s.training.outcomes.Journal, current.Ledger)
+		s.lostReports = mangledReports(s.trainableReports(), current.Ledger.Accounts)
 	}
 	s.warnOfUnusedWords()
 	s.describeModel(scoring.Model, record.Trained)

@@ -67,7 +67,7 @@ func (w *Writer) restoreScores(month store.Month, run store.Run) error {
 	if err := (disk.Output{Private: true}).Write(files...); err != nil {
 		return err
 	}
-	w.Notifier.Notify(client.Info, "Restored %s from its hidden original, since it was missing, incomplete or "+
-		"unreadable.", path)
+	w.Notifier.Notify(client.Info, "Restored %s from its hidden original, since it was missing or no longer "+
+		"had all accounts with their scores.", path)
 	return nil
 }

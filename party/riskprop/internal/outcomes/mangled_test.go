@@ -35,13 +35,17 @@ func TestMangledIDs(t *testing.T) {
 		"with a new label and date": {[]string{"007,open,2026-10", "7,SAR,2026-10-01"}, "", 1},
 		"and then added again": {
 			[]string{"007,SAR,2026-09", "7,SAR,2026-09 007,SAR,2026-10"}, "007", 1},
+		"half repaired, with the month as a day": {
+			[]string{"007,SAR,2026-09 007,SAR,2026-10-05", "7,SAR,2026-09-01 007,SAR,2026-10-05"}, "007", 1},
+		"half repaired, with the date as a number": {
+			[]string{"007,SAR,2026-09 007,SAR,2026-10-05", "7,SAR,46266 007,SAR,2026-10-05"}, "007", 2},
 		"beside a new line": {[]string{"007,SAR,", "7,SAR, 9,SAR,"}, "007 9", 1},
 		"and restored":      {[]string{"007,SAR,", "7,SAR,", "007,SAR,"}, "007", 0},
 
-		"a corrected digit":         {[]string{"#1017,SAR,", "#1018,SAR,"}, "#1018", 0},
-		"zeros are added":           {[]string{"7,SAR,", "007,SAR,"}, "007", 0},
-		"changed as recommended":    {[]string{"007,SAR,", "7,SAR,", "7,SAR, 007,SAR,", "7,SAR,"}, "7", 0},
-		"removed, and then added":   {[]string{"007,SAR,", "", "7,SAR,"}, "7", 0},
+		"a corrected digit": {[]string{"#1017,SAR,", "#1018,SAR,"}, "#1018", 0},
+		"zeros are added":   {[]string{"7,SAR,", "007,SAR,"}, "007", 0},
+		"changed as recommended": {
+			[]string{"01,SAR, 02,SAR, 03,SAR,", "1,SAR, 2,SAR, 3,SAR,", "", "1,SAR, 2,SAR, 3,SAR,"}, "1 2 3", 0},
 		"both accounts exist":       {[]string{"007,SAR,", "007,SAR, 7,SAR,"}, "007 7", 0},
 		"removed beside a real one": {[]string{"007,SAR, 7,SAR,", "7,SAR,"}, "7", 0},
 		"decided beside a new one":  {[]string{"#1017,open,", "#1017,cleared, #1000,SAR,"}, "#1000", 0},
@@ -57,11 +61,27 @@ func TestMangledIDs(t *testing.T) {
 				for _, account := range o.Reported {
 					reported = append(reported, strings.Replace(account.ID, "48170000000000", "#", 1))
 				}
-				if !slices.Equal(reported, strings.Fields(c.reported)) || o.State.Unreadable != c.unreadable {
+				if !slices.Equal(reported, strings.Fields(c.reported)) || o.State.Unreadable != c.unreadable ||
+					o.Fall != nil {
 					t.Errorf("reported %q, with %+v", reported, o.State)
 				}
 			}
 		})
+	}
+}
+
+// Restoring the wrong one of two ids would lose a report, or report a cleared customer.
+func TestMessageNamesEveryOrigin(t *testing.T) {
+	b := newTestBank(t)
+	b.readLabels(labelsText("#1011,SAR,2026-10 #1012,SAR,2026-10 #1013,cleared,2026-10"))
+	o := b.readLabels(labelsText("#1000,SAR,2026-10-01 #1000,SAR,2026-10-01 #1000,cleared,2026-10-01"))
+	for i, want := range []string{"1011 1012", "1011 1012", "1013"} {
+		err := o.Journal.BadLines.First[i]
+		for _, end := range []string{"1011", "1012", "1013"} {
+			if strings.Contains(err.Error(), end+`"`) != strings.Contains(want, end) {
+				t.Errorf("want the ids that end in %s: %v", want, err)
+			}
+		}
 	}
 }
 

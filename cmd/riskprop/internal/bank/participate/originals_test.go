@@ -18,7 +18,7 @@ const longPrefix = "4817000000000010"
 
 var longID = regexp.MustCompile(longPrefix + `\d\d`)
 
-// rounded returns text with alice's ids rounded to 15 digits, which gives that of her first account.
+// rounded returns text with alice's ids rounded to 15 digits, and so to that of her first account.
 func rounded(text string) string { return longID.ReplaceAllString(text, longPrefix+"00") }
 
 // exportNumbers is like export, but numbers alice's accounts consecutively after prefix.
@@ -100,6 +100,8 @@ func TestSpreadsheetChangesNoReport(t *testing.T) {
 		l.remove(before + scoresOriginal)
 		l.saveLater(before+"scores.csv", rounded(scores))
 		notes := l.annotate(now+"cases.csv", "NOTE")
+		timer(l)
+		l.label("ACCT-gone,cleared,2020-01\n")
 		if text := timer(l); !strings.Contains(text, "--month "+earlier) {
 			t.Errorf("no remedy: %s", text)
 		}
@@ -150,9 +152,12 @@ func TestMangledLabels(t *testing.T) {
 			cases := l.read("alice/scores/run-2025-01/cases.csv")
 
 			l.label(c.mangle(reports))
-			if got := l.runAs("alice", "report", "--month=2025-01"); got.Status != cli.StatusFailed ||
-				!strings.Contains(got.Stderr, "labels.csv:2") {
-				t.Errorf("report does not refuse the line: %+v", got)
+			for _, key := range []string{"outcomes_file", "unknown_to_0.8.0"} {
+				l.edit("alice/data/2025-01/alice/monthly.json", "outcomes_file", key)
+				if got := l.runAs("alice", "report", "--month=2025-01"); got.Status != cli.StatusFailed ||
+					!strings.Contains(got.Stderr, "labels.csv:2") {
+					t.Errorf("report does not refuse the line: %+v", got)
+				}
 			}
 			o := l.runTogether("2025-02", founders()...)
 			if o.Trained["2025-01"] != 6 || o.Labels.Unreadable != 6 {
