@@ -15,41 +15,40 @@ type outcomeKey struct {
 	date        Date
 }
 
-// origins maps an id that a spreadsheet may have produced to up to two saved ids that it may come
-// from. Since a spreadsheet also turns a month into its first day, the dates are months.
+// origins maps a line that a spreadsheet may have produced to up to two saved ids that it may come
+// from.
 type origins map[outcomeKey][]string
 
-func (o origins) add(key outcomeKey, saved string) {
-	if len(o[key]) < 2 && !slices.Contains(o[key], saved) {
-		o[key] = append(o[key], saved)
+// add records the lines that a spreadsheet may make of e, a saved event that has vanished. If no
+// line has its account any more, they may have any label and date.
+func (o origins) add(e Event, hasAccount bool) {
+	for _, form := range mangled.Forms(e.ID) {
+		keys := []outcomeKey{{form, e.Meaning, e.Date}, {form, e.Meaning, BadDate}}
+		if e.NoDay { // a month becomes its first day
+			keys = append(keys, outcomeKey{form, e.Meaning, e.Date/100*100 + 1})
+		}
+		if !hasAccount {
+			keys = append(keys, outcomeKey{id: form})
+		}
+		for _, key := range keys {
+			if len(o[key]) < 2 && !slices.Contains(o[key], e.ID) {
+				o[key] = append(o[key], e.ID)
+			}
+		}
 	}
 }
 
-// describe returns what e's id was before a spreadsheet changed it, or "" if it has no origin.
-func (o origins) describe(e Event) string {
-	saved := o[outcomeKey{e.ID, e.Meaning, e.Date / 100}]
-	if saved == nil {
-		saved = o[outcomeKey{id: e.ID}]
+// of returns the saved ids that e may come from.
+func (o origins) of(e Event) []string {
+	if saved := o[outcomeKey{e.ID, e.Meaning, e.Date}]; saved != nil {
+		return saved
 	}
-	switch len(saved) {
-	case 0:
-		return ""
-	case 1:
-		return Quote(saved[0])
-	}
-	return "one of several saved ids, such as " + Quote(saved[0]) + " and " + Quote(saved[1])
+	return o[outcomeKey{id: e.ID}]
 }
 
-// compareWithSaved finds the lines whose id a spreadsheet has changed since j.Format.Saved were
-// read, and moves them from j.Events to j.BadLines. It also sets j.rounded.
-//
-// A line is mangled if it is new, its id is a mangled form of a saved id, and either that id has
-// vanished or the line repeats one of its events that has. A line that was saved before is never
-// mangled, since the mangled form of one account can be the id of another.
-func (j *Journal) compareWithSaved(t *Table) {
-	if j.Format.Saved == nil || !slices.ContainsFunc(j.Events, func(e Event) bool { return mangled.IsNumber(e.ID) }) {
-		return
-	}
+// matchSaved compares j.Events with j.Format.Saved. It returns the indices of the events that are
+// new, and the origins that the vanished ones provide.
+func (j *Journal) matchSaved() (added []int, vanished origins) {
 	// There can be millions of events, so the map holds hashes instead of keys.
 	seed := maphash.MakeSeed()
 	event := func(e Event) uint64 { return maphash.Comparable(seed, outcomeKey{e.ID, e.Meaning, e.Date}) }
@@ -59,36 +58,72 @@ func (j *Journal) compareWithSaved(t *Table) {
 		unmatched[event(e)]++
 		unmatched[account(e)] = 1
 	}
-	missing := make(origins)
+	vanished = make(origins)
 	for e := range j.Format.Saved {
 		if unmatched[event(e)] > 0 {
 			unmatched[event(e)]--
-			continue
+		} else {
+			vanished.add(e, unmatched[account(e)] > 0)
 		}
-		for _, form := range mangled.Forms(e.ID) {
-			missing.add(outcomeKey{form, e.Meaning, e.Date / 100}, e.ID)
-			missing.add(outcomeKey{form, e.Meaning, BadDate / 100}, e.ID) // the date may have become a number
-			if unmatched[account(e)] == 0 {
-				missing.add(outcomeKey{id: form}, e.ID)
+	}
+	for i, e := range j.Events {
+		if unmatched[event(e)] > 0 {
+			unmatched[event(e)]--
+			added = append(added, i)
+		}
+	}
+	return added, vanished
+}
+
+// compareWithSaved finds the lines whose id a spreadsheet has changed since j.Format.Saved were
+// read, and moves them from j.Events to j.BadLines. It also sets j.rounded.
+//
+// A line that was saved before is never mangled, since the mangled form of one account can be the
+// id of another. A new line is mangled if it has an origin. If any is, the spreadsheet has also
+// seen the lines that were added since, so those that it may have changed are held back too.
+func (j *Journal) compareWithSaved(t *Table) {
+	if j.Format.Saved == nil || !slices.ContainsFunc(j.Events, func(e Event) bool { return mangled.IsNumber(e.ID) }) {
+		return
+	}
+	added, vanished := j.matchSaved()
+	damaged, padded := false, 0 // padded is the greatest length of an origin with leading zeros
+	for _, i := range added {
+		for _, id := range vanished.of(j.Events[i]) {
+			damaged = true
+			if id[0] == '0' {
+				padded = max(padded, len(id))
 			}
 		}
 	}
-	readable := j.Events[:0]
-	for _, e := range j.Events {
-		isNew := unmatched[event(e)] > 0
-		unmatched[event(e)]--
-		if origin := missing.describe(e); isNew && origin != "" {
-			t.line = e.Line
+	for _, i := range added {
+		e := j.Events[i]
+		saved := vanished.of(e)
+		isShort := len(e.ID) < padded && mangled.IsNumber(e.ID) && e.ID[0] != '0'
+		t.line = e.Line
+		switch {
+		case saved != nil:
 			j.BadLines.Add(t.errorf(journalID, "%w: %s was %s. Restore it as text. To change it on purpose, remove "+
-				"the line, and add it again after the next run of riskprop monthly", mangled.Err, Quote(e.ID), origin))
+				"the line, and add it again after the next run of riskprop monthly",
+				mangled.Err, Quote(e.ID), describeOrigins(saved)))
+		case isShort || (damaged && mangled.LooksRounded(e.ID)):
+			j.BadLines.Add(t.errorf(journalID, "a spreadsheet has changed other ids, and may have changed this new "+
+				"one too: check %s before you restore the others", Quote(e.ID)))
+		case mangled.LooksRounded(e.ID):
+			j.rounded = append(j.rounded, e)
+			continue
+		default:
 			continue
 		}
-		if isNew && mangled.LooksRounded(e.ID) {
-			j.rounded = append(j.rounded, e)
-		}
-		readable = append(readable, e)
+		j.Events[i] = Event{}
 	}
-	j.Events = readable
+	j.Events = slices.DeleteFunc(j.Events, func(e Event) bool { return e.ID == "" })
+}
+
+func describeOrigins(saved []string) string {
+	if len(saved) == 1 {
+		return Quote(saved[0])
+	}
+	return "one of several saved ids, such as " + Quote(saved[0]) + " and " + Quote(saved[1])
 }
 
 // ambiguousIDs returns a warning for each new line whose id looks rounded, and could represent

@@ -9,9 +9,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// trainableReports returns the ids of the reports whose month has data to train on, once for each
-// line.
-func (s *scorer) trainableReports() (ids []string) {
+// trainableReports returns the reports whose month has data to train on.
+func (s *scorer) trainableReports() (reports []ledger.Event) {
 	months := []string{"", string(s.Month)} // an undated report is assigned a month
 	for _, month := range s.Month.History() {
 		if store.Exists(s.Folders.Dir(month)) {
@@ -20,31 +19,35 @@ func (s *scorer) trainableReports() (ids []string) {
 	}
 	for _, e := range s.training.outcomes.Journal.Events {
 		if e.Meaning == ledger.Reported && slices.Contains(months, ledger.Outcome{Date: e.Date}.Month()) {
-			ids = append(ids, e.ID)
+			reports = append(reports, e)
 		}
 	}
-	return ids
+	return reports
 }
 
 // mangledReports estimates how many more of accounts would be among the reported ids if no
 // spreadsheet had changed those. The saved copy of the outcomes does not catch ids that were
 // mangled before riskprop first read them. The result is 0 if there would still be too few for a
 // model.
-func mangledReports(ids []string, accounts []ledger.Account) (lost int) {
-	if len(ids) < learn.MinReported {
+func mangledReports(reports []ledger.Event, accounts []ledger.Account) (lost int) {
+	if len(reports) < learn.MinReported {
 		return 0
 	}
 	lines := make(map[string]int) // lines that are not yet attributed to an account, by id
-	for _, id := range ids {
-		lines[id]++
+	months := make(map[string][]ledger.Date)
+	for _, e := range reports {
+		lines[e.ID]++
+		if !slices.Contains(months[e.ID], e.Date/100) {
+			months[e.ID] = append(months[e.ID], e.Date/100)
+		}
 	}
 	found := make(map[string]bool)
 	hasIntact := false // whether an id has survived that a spreadsheet would have changed
 	for _, a := range accounts {
 		if lines[a.ID] > 0 {
-			lines[a.ID]--
+			lines[a.ID] -= len(months[a.ID]) // an account can be reported again each month
 			found[a.ID] = true
-			hasIntact = hasIntact || (mangled.Forms(a.ID) != nil && !mangled.LooksRounded(a.ID))
+			hasIntact = hasIntact || (len(mangled.Forms(a.ID)) > 0 && !mangled.LooksRounded(a.ID))
 		}
 	}
 	// Further lines for a real account are repeated reports, unless the whole file was mangled.

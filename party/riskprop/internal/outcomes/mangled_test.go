@@ -39,8 +39,10 @@ func TestMangledIDs(t *testing.T) {
 			[]string{"007,SAR,2026-09 007,SAR,2026-10-05", "7,SAR,2026-09-01 007,SAR,2026-10-05"}, "007", 1},
 		"half repaired, with the date as a number": {
 			[]string{"007,SAR,2026-09 007,SAR,2026-10-05", "7,SAR,46266 007,SAR,2026-10-05"}, "007", 2},
-		"beside a new line": {[]string{"007,SAR,", "7,SAR, 9,SAR,"}, "007 9", 1},
-		"and restored":      {[]string{"007,SAR,", "7,SAR,", "007,SAR,"}, "007", 0},
+		"beside a new line":     {[]string{"007,SAR,", "7,SAR, 009,SAR, 123,SAR,"}, "007 009 123", 1},
+		"with a new short id":   {[]string{"007,SAR,", "7,SAR, 9,SAR,"}, "007", 2},
+		"with a new rounded id": {[]string{"#1017,SAR,", "#1000,SAR, #5000,SAR, 9,SAR,"}, "#1017 9", 2},
+		"and restored":          {[]string{"007,SAR,", "7,SAR,", "007,SAR,"}, "007", 0},
 
 		"a corrected digit": {[]string{"#1017,SAR,", "#1018,SAR,"}, "#1018", 0},
 		"zeros are added":   {[]string{"7,SAR,", "007,SAR,"}, "007", 0},
@@ -48,7 +50,9 @@ func TestMangledIDs(t *testing.T) {
 			[]string{"01,SAR, 02,SAR, 03,SAR,", "1,SAR, 2,SAR, 3,SAR,", "", "1,SAR, 2,SAR, 3,SAR,"}, "1 2 3", 0},
 		"both accounts exist":       {[]string{"007,SAR,", "007,SAR, 7,SAR,"}, "007 7", 0},
 		"removed beside a real one": {[]string{"007,SAR, 7,SAR,", "7,SAR,"}, "7", 0},
-		"decided beside a new one":  {[]string{"#1017,open,", "#1017,cleared, #1000,SAR,"}, "#1000", 0},
+		"decided beside a new alert": {
+			[]string{"007,open,2026-10-15", "007,SAR,2026-10-15 7,open,2026-10-22"}, "007", 0},
+		"decided beside a new one": {[]string{"#1017,open,", "#1017,cleared, #1000,SAR,"}, "#1000", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newTestBank(t)
