@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/schema"
@@ -18,6 +19,9 @@ func (w *monthWork) recoverPrevious(ctx context.Context) {
 	if month == "" {
 		return
 	}
+	if record, _ := w.folders.Record(month); !record.Finished() { // a repeat will bring new scores
+		return
+	}
 	m, err := LoadMonth(w.configFile, string(month))
 	if err == nil {
 		m.Conn = w.Conn
@@ -27,16 +31,18 @@ func (w *monthWork) recoverPrevious(ctx context.Context) {
 		err = newMonthWork(m, w.folders.CacheFailed).recoverScores(ctx)
 	}
 	if err != nil && !errors.Is(err, store.ErrLocked) {
-		w.Hooks.Notify(Warning, "cannot recover the scores of %s (the next run will retry): %v", month, err)
+		w.Hooks.Notify(Warning, "cannot recover the scores of %s: %v. The next run will retry. If the log no longer "+
+			"has that month, restore its %s from a backup", month, err, config.ScoresFile)
 	}
 }
 
 // recoverScores replays the month's finished session. Unlike run, it does not wait for the servers
-// to come up or for other banks, and it begins no session.
+// to come up or for other banks, begins no session, and changes neither the report nor the cases.
 func (w *monthWork) recoverScores(ctx context.Context) error {
 	if err := w.setUp(); err != nil {
 		return err
 	}
+	w.scoresOnly = true
 	return w.withLock(func() error {
 		if err := w.open(ctx); err != nil {
 			return err
@@ -50,7 +56,7 @@ func (w *monthWork) recoverScores(ctx context.Context) error {
 		}
 		next, last := step.Next(s), s.Fold.Last(s.Self)
 		if next.Kind != step.TakePart || last.Session != next.Session || last.State != schema.MonthDone {
-			return errors.New("the log does not show that month's session as finished: restore scores.csv from a backup")
+			return errors.New("its latest session is not finished on the log")
 		}
 		err = w.takePart(ctx, next)
 		return cmp.Or(err, w.sessionErr)

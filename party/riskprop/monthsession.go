@@ -33,7 +33,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	if err := w.open(ctx); err != nil {
 		return err
 	}
-	from := source{data: Dir(dir), cache: w.folders.Cache(dir), labels: w.labels}
+	from := source{data: Dir(dir), cache: w.folders.Cache(dir), labels: w.labels, scoresOnly: w.scoresOnly}
 	r := w.attempt.successor(terms.Consortium, terms.Session.Renamed(session), from)
 	w.attempt = r
 	if r.ledger != nil {
@@ -104,6 +104,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	err = w.runGuarded(ctx, next.Session)
 	w.result = w.attempt.outcome
 	switch {
+	case err == nil && w.scoresOnly:
 	case err == nil:
 		return w.recordResults(next.Session)
 	case errors.Is(err, errOtherStep):

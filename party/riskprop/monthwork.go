@@ -28,6 +28,8 @@ type monthWork struct {
 	terms config.Terms
 	begun time.Time
 
+	scoresOnly bool // whether a session leaves the month's report and record as they are
+
 	notifier *notify.Notifier
 	waiting  waitNotices
 

@@ -70,10 +70,12 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 		result.Freeze()
 	}
 	files := result.Files(r.session.ID)
-	if err != nil {
+	if err != nil || r.scoresOnly {
 		files = slices.DeleteFunc(files, func(f disk.File) bool {
 			return slices.Contains(analysis.ReportPaths(r.session.ID), f.Path)
 		})
+	}
+	if err != nil {
 		return files, fmt.Errorf("no report was written: %w", err)
 	}
 	return files, nil
@@ -95,7 +97,7 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	switch {
 	case err != nil:
 		return ledger.Labels{}, fmt.Errorf("cannot read %s in %s (run riskprop check for details). "+
-			"Correct or remove it", name, dir)
+			"Correct or remove it", name, filepath.Dir(path))
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s has unknown labels or questionable lines: run riskprop check to list them", name)
 	case labels.ByID != nil:

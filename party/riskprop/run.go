@@ -58,6 +58,8 @@ type source struct {
 	data   Data             // if nil, the configured data folder is used
 	cache  cache.Reader     // cache used when data is a Dir; set in monthly runs
 	labels *outcomes.Reader // labels of a monthly run; if nil, they come from the data folder
+
+	scoresOnly bool // whether to leave the report and the cases as they are
 }
 
 // loaded holds the state that [run.load] prepares for a propagation.

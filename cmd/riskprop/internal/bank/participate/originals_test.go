@@ -115,10 +115,22 @@ func TestSpreadsheetChangesNoReport(t *testing.T) {
 
 	l.serve()
 	l.step("the timer recovers the scores", func(t *testing.T, l *league) {
+		notes := l.annotate(before+"cases.csv", "NOTE")
 		l.wantNoRecords(func() { timer(l) })
+		l.wantFile(before+"cases.csv", notes)
 		l.wantFile(before+"scores.csv", scores)
 		l.wantFile(now+"cases.csv", cases)
 		l.read(before + scoresOriginal)
+	})
+
+	l.step("no original while last month is repeated", func(t *testing.T, l *league) {
+		l.join(l.invite("--repeat", earlier), founders()...)
+		l.start("alice", earlier).waitsFor("bob").kill()
+		l.remove(before + scoresOriginal)
+		l.saveLater(before+"scores.csv", rounded(scores))
+		l.label("")
+		l.start("alice", last).ends(cli.StatusOK, "done")
+		l.wantFile(now+"cases.csv", cases)
 	})
 }
 
