@@ -22,6 +22,9 @@ type origins map[outcomeKey][]string
 // add records the lines that a spreadsheet may make of e, a saved event that has vanished. If no
 // line has its account any more, they may have any label and date.
 func (o origins) add(e Event, hasAccount bool) {
+	if hasAccount && e.Unordered { // a case system changes a row when its alert is decided
+		return
+	}
 	for _, form := range mangled.Forms(e.ID) {
 		keys := []outcomeKey{{form, e.Meaning, e.Date}, {form, e.Meaning, BadDate}}
 		if e.NoDay { // a month becomes its first day
@@ -86,26 +89,18 @@ func (j *Journal) compareWithSaved(t *Table) {
 		return
 	}
 	added, vanished := j.matchSaved()
-	damaged, padded := false, 0 // padded is the greatest length of an origin with leading zeros
-	for _, i := range added {
-		for _, id := range vanished.of(j.Events[i]) {
-			damaged = true
-			if id[0] == '0' {
-				padded = max(padded, len(id))
-			}
-		}
-	}
+	damaged := slices.ContainsFunc(added, func(i int) bool { return vanished.of(j.Events[i]) != nil })
 	for _, i := range added {
 		e := j.Events[i]
 		saved := vanished.of(e)
-		isShort := len(e.ID) < padded && mangled.IsNumber(e.ID) && e.ID[0] != '0'
+		isShort := mangled.IsNumber(e.ID) && e.ID[0] != '0' && mangled.ExcessDigits(e.ID) == ""
 		t.line = e.Line
 		switch {
 		case saved != nil:
 			j.BadLines.Add(t.errorf(journalID, "%w: %s was %s. Restore it as text. To change it on purpose, remove "+
 				"the line, and add it again after the next run of riskprop monthly",
 				mangled.Err, Quote(e.ID), describeOrigins(saved)))
-		case isShort || (damaged && mangled.LooksRounded(e.ID)):
+		case damaged && (isShort || mangled.LooksRounded(e.ID)):
 			j.BadLines.Add(t.errorf(journalID, "a spreadsheet has changed other ids, and may have changed this new "+
 				"one too: check %s before you restore the others", Quote(e.ID)))
 		case mangled.LooksRounded(e.ID):

@@ -22,10 +22,11 @@ func IsNumber(id string) bool { return id != "" && strings.Trim(id, "0123456789"
 // ExcessDigits returns the digits of id beyond a spreadsheet's precision. It returns "" if id is
 // short enough, or is not a number.
 func ExcessDigits(id string) string {
-	if id = strings.TrimLeft(id, "0"); len(id) <= precision || !IsNumber(id) {
+	number := strings.TrimLeft(id, "0")
+	if len(number) <= precision || !IsNumber(number) {
 		return ""
 	}
-	return id[precision:]
+	return number[precision:]
 }
 
 // LooksRounded reports whether id is a long number that has only zeros beyond a spreadsheet's

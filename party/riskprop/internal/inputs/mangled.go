@@ -34,24 +34,22 @@ func mangledReports(reports []ledger.Event, accounts []ledger.Account) (lost int
 		return 0
 	}
 	lines := make(map[string]int) // lines that are not yet attributed to an account, by id
-	months := make(map[string][]ledger.Date)
 	for _, e := range reports {
 		lines[e.ID]++
-		if !slices.Contains(months[e.ID], e.Date/100) {
-			months[e.ID] = append(months[e.ID], e.Date/100)
-		}
 	}
 	found := make(map[string]bool)
 	hasIntact := false // whether an id has survived that a spreadsheet would have changed
 	for _, a := range accounts {
 		if lines[a.ID] > 0 {
-			lines[a.ID] -= len(months[a.ID]) // an account can be reported again each month
+			lines[a.ID]--
 			found[a.ID] = true
 			hasIntact = hasIntact || (len(mangled.Forms(a.ID)) > 0 && !mangled.LooksRounded(a.ID))
 		}
 	}
-	// Further lines for a real account are repeated reports, unless the whole file was mangled.
-	isSuspect := func(form string) bool { return lines[form] > 0 && !(found[form] && hasIntact) }
+	// Further lines for a real account are repeated reports, unless all long ids look rounded.
+	isSuspect := func(form string) bool {
+		return lines[form] > 0 && (!found[form] || (mangled.LooksRounded(form) && !hasIntact))
+	}
 	for _, a := range accounts {
 		forms := mangled.Forms(a.ID)
 		if at := slices.IndexFunc(forms, isSuspect); at >= 0 && !found[a.ID] {

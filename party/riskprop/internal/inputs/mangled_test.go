@@ -1,7 +1,6 @@
 package inputs
 
 import (
-	"strconv"
 	"strings"
 	"testing"
 
@@ -15,23 +14,21 @@ func TestMangledReports(t *testing.T) {
 		accounts = append(accounts, ledger.Account{ID: id})
 	}
 	for ids, want := range map[string]int{
-		"1 2 3 4 5":                   4,
-		"1 A B C D":                   1,
-		"#10 #10 #10 #10 #10":         4,
-		"#20 #11 #12 #13 #14":         1,
-		"#10 #10 #10 5 A":             2,
-		"#10 #10@1 #10@2 #10@3 #10@4": 0,
-		"1 2 3 4":                     0,
-		"1 1 1 A B":                   0,
-		"#10 #10 #11 #12 #13":         0,
-		"001 002 003 004 005":         0,
-		"gone also gone 1 A B ":       0,
+		"1 2 3 4 5":             4,
+		"1 A B C D":             1,
+		"#10 #10 #10 #10 #10":   4,
+		"#20 #11 #12 #13 #14":   1,
+		"#10 #10 #10 5 A":       2,
+		"5 5 A B C":             0,
+		"1 2 3 4":               0,
+		"1 1 1 A B":             0,
+		"#10 #10 #11 #12 #13":   0,
+		"001 002 003 004 005":   0,
+		"gone also gone 1 A B ": 0,
 	} {
 		var reports []ledger.Event
-		for _, text := range expand(ids) {
-			id, month, _ := strings.Cut(text, "@")
-			number, _ := strconv.Atoi(month)
-			reports = append(reports, ledger.Event{ID: id, Date: ledger.Date(20260105 + 100*number)})
+		for _, id := range expand(ids) {
+			reports = append(reports, ledger.Event{ID: id})
 		}
 		if got := mangledReports(reports, accounts); got != want {
 			t.Errorf("%s: %d, want %d", ids, got, want)

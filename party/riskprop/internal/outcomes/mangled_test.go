@@ -39,9 +39,9 @@ func TestMangledIDs(t *testing.T) {
 			[]string{"007,SAR,2026-09 007,SAR,2026-10-05", "7,SAR,2026-09-01 007,SAR,2026-10-05"}, "007", 1},
 		"half repaired, with the date as a number": {
 			[]string{"007,SAR,2026-09 007,SAR,2026-10-05", "7,SAR,46266 007,SAR,2026-10-05"}, "007", 2},
-		"beside a new line":     {[]string{"007,SAR,", "7,SAR, 009,SAR, 123,SAR,"}, "007 009 123", 1},
+		"beside a new line":     {[]string{"007,SAR,", "7,SAR, 009,SAR, #1017,SAR, A,SAR,"}, "007 009 #1017 A", 1},
 		"with a new short id":   {[]string{"007,SAR,", "7,SAR, 9,SAR,"}, "007", 2},
-		"with a new rounded id": {[]string{"#1017,SAR,", "#1000,SAR, #5000,SAR, 9,SAR,"}, "#1017 9", 2},
+		"with a new rounded id": {[]string{"#1017,SAR,", "#1000,SAR, #5000,SAR, 9,SAR,"}, "#1017", 3},
 		"and restored":          {[]string{"007,SAR,", "7,SAR,", "007,SAR,"}, "007", 0},
 
 		"a corrected digit": {[]string{"#1017,SAR,", "#1018,SAR,"}, "#1018", 0},
@@ -71,6 +71,15 @@ func TestMangledIDs(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestExportDecidesAnAlertBesideItsTwin(t *testing.T) {
+	b := newTestBank(t)
+	b.readLabels("id,label,date,alert\n007,open,2026-10,1\n")
+	o := b.readLabels("id,label,date,alert\n007,SAR,2026-10,1\n7,open,2026-10,2\n")
+	if o.State.Unreadable != 0 || o.State.Reported != 1 {
+		t.Errorf("%+v", o.State)
 	}
 }
 

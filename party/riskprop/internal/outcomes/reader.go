@@ -182,7 +182,8 @@ func (r *Reader) notifyChange(o *Snapshot) {
 	}
 	if errors.Is(o.Journal.Err(), mangled.Err) {
 		notices = append(slices.Clip(notices), fmt.Sprintf("a spreadsheet has changed ids in %s, so their saved "+
-			"outcomes stay in force: restore the ids as text, as listed in %s", o.Journal.Name, r.kept.path))
+			"outcomes stay in force: restore the ids as text, as listed in %s. Also check the id on each line that "+
+			"was added since, which that file does not list", o.Journal.Name, r.kept.path))
 	}
 	source := config.LabelSource{Path: o.Journal.Name}
 	for _, notice := range slices.Concat(notices, source.Ignored(filepath.Dir(source.Path))) {
