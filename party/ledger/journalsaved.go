@@ -1,8 +1,9 @@
 package ledger
 
 import (
+	"encoding/binary"
 	"fmt"
-	"hash/maphash"
+	"hash/fnv"
 	"slices"
 
 	"riskprop/party/internal/mangled"
@@ -13,6 +14,12 @@ import (
 type outcomeKey struct {
 	id, meaning string
 	date        Date
+}
+
+func (k outcomeKey) hash() uint64 {
+	hash := fnv.New64a()
+	_, _ = hash.Write(binary.BigEndian.AppendUint32([]byte(k.id+"\x00"+k.meaning), uint32(k.date))) // never fails
+	return hash.Sum64()
 }
 
 // origins maps a line that a spreadsheet may have produced to up to two saved ids that it may come
@@ -53,9 +60,8 @@ func (o origins) of(e Event) []string {
 // new, and the origins that the vanished ones provide.
 func (j *Journal) matchSaved() (added []int, vanished origins) {
 	// There can be millions of events, so the map holds hashes instead of keys.
-	seed := maphash.MakeSeed()
-	event := func(e Event) uint64 { return maphash.Comparable(seed, outcomeKey{e.ID, e.Meaning, e.Date}) }
-	account := func(e Event) uint64 { return maphash.Comparable(seed, outcomeKey{id: e.ID}) }
+	event := func(e Event) uint64 { return outcomeKey{e.ID, e.Meaning, e.Date}.hash() }
+	account := func(e Event) uint64 { return outcomeKey{id: e.ID}.hash() }
 	unmatched := make(map[uint64]int32) // number of lines that no saved event accounts for
 	for _, e := range j.Events {
 		unmatched[event(e)]++
