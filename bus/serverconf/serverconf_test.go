@@ -16,7 +16,7 @@ func TestConfigIsChecked(t *testing.T) {
 	valid := func() serverconf.Config {
 		c := servertest.New(t, 3, true, "alice", "bob").Config
 		for i := range c.Servers {
-			c.Servers[i].MonitorPort = 20000 + i
+			c.Servers[i].MonitorPort = 9000 + i // below the range of linktest.FreePorts
 		}
 		return c
 	}
