@@ -163,7 +163,7 @@ func (b Bank) CheckRunOwner(session string) error {
 // results of a different session, ClaimRunDir renames it.
 func (b Bank) ClaimRunDir(session string, warn Warn) error {
 	run := ReadRun(b.RunDir(session))
-	if b.Scores == "" || run.Err != nil || run.inPlace() {
+	if b.Scores == "" || run.Err != nil || run.InPlace() {
 		return nil
 	}
 	return moveAside(run.Dir, warn)

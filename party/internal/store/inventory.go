@@ -126,6 +126,9 @@ func hasOrphanCopies(r Run) bool {
 // hasOrphanOriginals reports whether r's folder contains originals, but none of the results in l.
 // Releases up to 0.8.0 leave the originals behind when they delete the results.
 func hasOrphanOriginals(r Run, l layout) bool {
+	if !r.Missing() { // every sweep asks this of every run, so avoid listing the folder
+		return false
+	}
 	item, _ := l.classify(r.Dir) // an unreadable folder is treated as foreign
 	files := slices.DeleteFunc(item.Own, func(path string) bool { return filepath.Base(path) == checksumsFile })
 	isOther := func(path string) bool { return filepath.Ext(path) != originalExt } // includes files being written
@@ -177,7 +180,7 @@ func (v *inventory) addRuns() {
 		m := cmp.Or(r.Month(), named)
 		own := r.Bank == v.Name
 		atRunDir := r.Dir == v.RunDir(name) && isFolder(r.Dir)
-		ownInPlace := own && r.inPlace()
+		ownInPlace := own && r.InPlace()
 		joint := atRunDir && (ownInPlace || (r.Err != nil && v.hasBegun(name)))
 		if joint {
 			v.months[name] = m

@@ -159,9 +159,9 @@ func (r Run) Written() time.Time {
 	return info.ModTime()
 }
 
-// inPlace reports whether r's folder is named after its session. A folder with another name is
+// InPlace reports whether r's folder is named after its session. A folder with another name is
 // taken to be a user's copy.
-func (r Run) inPlace() bool { return r.Session == filepath.Base(r.Dir) }
+func (r Run) InPlace() bool { return r.Session == filepath.Base(r.Dir) }
 
 // Compare orders a month's runs so that the current run sorts last. It compares [Run.Rank], then
 // max_runs, which is raised when a month is repeated. Modification times only break ties, because
@@ -185,7 +185,7 @@ func (r Run) Rank() int {
 		return 5
 	}
 	rank := 1
-	if r.inPlace() {
+	if r.InPlace() {
 		rank += 2
 	}
 	if r.SupersededBy == "" {
@@ -199,7 +199,7 @@ func (r Run) Rank() int {
 func (b Bank) CurrentRun(m Month) (Run, error) {
 	runs, err := Runs(b.Scores)
 	runs = slices.DeleteFunc(runs, func(r Run) bool {
-		own := r.Err == nil && r.Bank == b.Name && r.inPlace()
+		own := r.Err == nil && r.Bank == b.Name && r.InPlace()
 		damaged := r.Err != nil && !r.Missing()
 		return r.Month() != m || (!own && !damaged) || r.Written().IsZero()
 	})
