@@ -5,29 +5,64 @@ import (
 	"math/rand/v2"
 	"net"
 	"runtime"
-	"sync/atomic"
+	"sync"
 	"syscall"
 )
 
-// Ports are chosen below the ephemeral range, so that the system does not assign a stopped server's
+// All ports are below the ephemeral range, so that the system does not assign a stopped server's
 // port to another socket.
-const firstPort, portCount = 10000, 20000
+const (
+	firstPort, portCount = 10000, 20000
 
-var (
-	portOffset = rand.Int64N(portCount) // random start, to make collisions between processes unlikely
-	portsTaken atomic.Int64
+	blockSize     = 100   // number of ports that a process reserves at once
+	firstLockPort = 31000 // the process that listens on firstLockPort+i owns block i
 )
 
-// FreePorts returns the first of n consecutive unused ports. Within a process, it cycles through
-// the whole range before reusing a port.
-func FreePorts(n int) (int, error) {
-	for range 1000 {
-		end := portOffset + portsTaken.Add(int64(n))
-		if first := firstPort + int((end-int64(n))%portCount); portsAreFree(first, n) {
-			return first, nil
+var processPorts = portAllocator{next: rand.IntN(portCount)}
+
+// FreePorts returns the first of n consecutive unused ports. No other process gets them from
+// FreePorts until this one exits. Within a process, it cycles through all available ports before
+// reusing one.
+func FreePorts(n int) (int, error) { return processPorts.take(n) }
+
+// A portAllocator hands out the ports of one process. Probing a port is not enough, because it also
+// looks free before its server starts and while that restarts, and go test runs several packages at
+// once. So the allocator locks each block that it uses, and the system unlocks it on exit.
+type portAllocator struct {
+	mu    sync.Mutex
+	next  int                  // offset from firstPort of the next port to try
+	locks map[int]net.Listener // by block number
+}
+
+func (a *portAllocator) take(n int) (int, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for range portCount {
+		offset := a.next
+		a.next = (offset + max(n, 1)) % portCount
+		if a.lock(offset, n) && portsAreFree(firstPort+offset, n) {
+			return firstPort + offset, nil
 		}
 	}
 	return 0, fmt.Errorf("there are no %d free ports in a row", n)
+}
+
+// lock locks the blocks of the n ports starting at offset, and reports whether it holds them all.
+func (a *portAllocator) lock(offset, n int) bool {
+	for block := offset / blockSize; block*blockSize < offset+n; block++ {
+		if a.locks[block] != nil {
+			continue
+		}
+		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", firstLockPort+block))
+		if err != nil {
+			return false
+		}
+		if a.locks == nil {
+			a.locks = make(map[int]net.Listener)
+		}
+		a.locks[block] = l
+	}
+	return true
 }
 
 // portsAreFree reports whether the n ports starting at first are all unused.

@@ -28,3 +28,31 @@ func TestFreePorts(t *testing.T) {
 		t.Errorf("%d is not free", first)
 	}
 }
+
+// Two allocators represent two processes that start at the same port, and whose servers are not
+// listening yet.
+func TestProcessesNeverShareAPort(t *testing.T) {
+	for _, n := range []int{1, 3, blockSize + 1} {
+		allocators := []*portAllocator{{}, {}}
+		taken := make(map[int]bool)
+		for i := range 2 + 2*blockSize/n { // enough for each to need a second block
+			first, err := allocators[i%2].take(n)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for port := first; port < first+n; port++ {
+				if taken[port] {
+					t.Fatalf("taking %d ports at a time: got %d twice", n, port)
+				}
+				taken[port] = true
+			}
+		}
+		for _, a := range allocators {
+			for _, l := range a.locks {
+				if err := l.Close(); err != nil {
+					t.Error(err)
+				}
+			}
+		}
+	}
+}
