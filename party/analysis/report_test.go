@@ -3,6 +3,8 @@ package analysis
 import (
 	"bytes"
 	"fmt"
+	"math/rand/v2"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -130,22 +132,37 @@ func TestReportEscapesUntrustedText(t *testing.T) {
 	}
 }
 
-// Size must return between one and two times the actual size of the result files.
+// Size must return between one and two times the actual size of the result files, including the
+// originals. The scores are random, because regular ones would compress far better than real ones.
 func TestSize(t *testing.T) {
 	long.Gate(t)
 	const many = 30_000
 	var accounts, transactions strings.Builder
 	var scores []ledger.Score
+	rng := rand.New(rand.NewPCG(1, 2))
 	for i := range many {
 		id := fmt.Sprintf("NL91ABNA%010d", i)
-		fmt.Fprintf(&accounts, "%s,0.123,\n", id)
+		score := ledger.Score{ID: id, Initial: rng.Float64(), Final: rng.Float64()}
+		fmt.Fprintf(&accounts, "%s,%v,\n", id, score.Initial)
 		fmt.Fprintf(&transactions, "x%d,there,%s,here,10,0,\n", i, id)
-		scores = append(scores, ledger.Score{ID: id, Initial: 0.123, Final: 0.456 + float64(i)/1e6})
+		scores = append(scores, score)
 	}
 	l := read(t, ledger.Rules{}, accounts.String(), transactions.String())
+	dir := t.TempDir()
+	if err := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
 	var size int64
-	for _, file := range newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Files("here") {
-		size += int64(len(content(t, file)))
+	for _, file := range files {
+		info, err := file.Info()
+		if err != nil {
+			t.Fatal(err)
+		}
+		size += info.Size()
 	}
 	if most := Size(many); size > most || 2*size < most {
 		t.Errorf("%d accounts: the files have %d bytes, and Size is %d", many, size, most)
