@@ -52,17 +52,10 @@ func (r Run) month() string { return string(store.MonthOf(r.Session, r.Parameter
 // does, but favours r's method among the runs that are not superseded. A run with a damaged
 // run.json is dated by its folder name. Local reports are ignored.
 func (r *Result) FindPrevious(dir string) (folder string) {
-	month := store.Month(r.Run.month())
 	runs, _ := store.Runs(dir) // dir may not exist before the first run
-	runs = slices.DeleteFunc(runs, func(run store.Run) bool {
-		return !r.isOwn(run) || run.Local != nil || run.Month() == "" || run.Month() >= month
-	})
-	if len(runs) == 0 {
-		return ""
-	}
-	return slices.MaxFunc(runs, func(a, b store.Run) int {
-		return cmp.Or(cmp.Compare(a.Month(), b.Month()), r.compareRuns(a, b))
-	}).Dir
+	runs = slices.DeleteFunc(runs, func(run store.Run) bool { return !r.isOwn(run) || run.Local != nil })
+	latest, _ := store.LatestBefore(runs, store.Month(r.Run.month()), r.compareRuns)
+	return latest.Dir
 }
 
 // isOwn reports whether run belongs to this bank. It returns true for a damaged run.

@@ -194,6 +194,18 @@ func (r Run) Rank() int {
 	return rank
 }
 
+// LatestBefore returns a run of the latest month before m, or the zero Run and false if there is
+// none. Among that month's runs, it chooses the one that compare sorts last.
+func LatestBefore(runs []Run, m Month, compare func(a, b Run) int) (Run, bool) {
+	earlier := slices.DeleteFunc(slices.Clone(runs), func(r Run) bool { return r.Month() == "" || r.Month() >= m })
+	if len(earlier) == 0 {
+		return Run{}, false
+	}
+	return slices.MaxFunc(earlier, func(a, b Run) int {
+		return cmp.Or(cmp.Compare(a.Month(), b.Month()), compare(a, b))
+	}), true
+}
+
 // CurrentRun returns the bank's finished run for month m that sorts last under [Compare], ignoring
 // users' copies. The result's Dir is empty if there is no such run.
 func (b Bank) CurrentRun(m Month) (Run, error) {
