@@ -137,3 +137,24 @@ func TestListIncludesSkipsOrAwaitsFiles(t *testing.T) {
 		}
 	}
 }
+
+// A stray file is read under any other name, so the advice must be to move it away.
+func TestAdviceAboutStrayFiles(t *testing.T) {
+	for _, stray := range []string{"payments.csv.bak", "payments.csv.tmp", ".payments.csv"} {
+		dir := t.TempDir()
+		for _, name := range []string{"payments.csv", stray} {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte("a,b,c\n1,2,3\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if _, err := List(dir); err == nil || !strings.HasSuffix(err.Error(), "move it out of the export") {
+			t.Errorf("%s: %v", stray, err)
+		}
+		if err := os.Rename(filepath.Join(dir, stray), filepath.Join(t.TempDir(), stray)); err != nil {
+			t.Fatal(err)
+		}
+		if files, err := List(dir); err != nil || len(files) != 1 {
+			t.Errorf("without %s: %v, %v", stray, files, err)
+		}
+	}
+}

@@ -98,7 +98,7 @@ type listing struct {
 }
 
 func (l *listing) markUnfinished(file string) {
-	const format = "%s: %w or hidden: wait for its upload or job to finish, or remove or rename it"
+	const format = "%s: %w or hidden: wait for its upload or job to finish, or move it out of the export"
 	l.unfinished = cmp.Or(l.unfinished, fmt.Errorf(format, file, ErrUnfinished))
 }
 
@@ -146,7 +146,7 @@ func (l *listing) addFolder(folder, name string, parents []fs.FileInfo) error {
 		case isUnfinished(entry.Name()) && !isTrigger(file):
 			l.markUnfinished(file)
 		case backup.MatchString(entry.Name()) && l.has(path.Join(name, backup.ReplaceAllString(entry.Name(), ""))):
-			return fmt.Errorf("%s: a backup next to its original may duplicate rows: remove or rename it", file)
+			return fmt.Errorf("%s: a backup next to its original may duplicate rows: move it out of the export", file)
 		default:
 			if err := l.add(file, path.Join(name, entry.Name()), parents); err != nil {
 				return err
