@@ -52,9 +52,7 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Message)
 	}
-	// Raise an alarm for a duplicated export. If there is a previous month, the comparison with
-	// that month covers this case.
-	if r.Previous == "" && result.ExportedTwice {
+	if result.ExportedTwice { // the wording must not change, or accepted alarms would be raised again
 		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}

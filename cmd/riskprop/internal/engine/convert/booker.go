@@ -44,7 +44,7 @@ func (b *booker) book(r *parsedRow) {
 		b.journal.totals.addRow(outcomeUnused, p.amount)
 		return
 	}
-	b.checker.addToDay(p)
+	b.checker.addToDay(r, b.journal.window.covers(p.day))
 	// Add p even if it is outside the date range, since a reversal may match it.
 	b.journal.add(b.row, p)
 }

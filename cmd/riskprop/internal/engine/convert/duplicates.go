@@ -15,6 +15,7 @@ type duplicates struct {
 	versions versions           // rows with a transaction id
 	repeats  repeats            // rows without a transaction id
 	origins  map[uint64]*origin // first file in which each daily checksum was seen
+	copies   copies
 
 	// Suspicious rows and files, which notes.warnOfRows reports.
 	identical, overlaps, withoutID, inTwoSources, partlyFiltered tally
@@ -25,6 +26,7 @@ func newDuplicates() *duplicates {
 		versions: versions{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}},
 		repeats:  repeats{seed: maphash.MakeSeed()},
 		origins:  make(map[uint64]*origin),
+		copies:   copies{files: make(map[uint64]string)},
 	}
 }
 
@@ -103,6 +105,7 @@ type duplicateChecker struct {
 	layouts layouts
 	seen    *duplicates
 	sums    daySums
+	days    [len(daySums{})]fileDay
 }
 
 // addVersion records the current row under its transaction id and leg (see bookedLegs). It returns

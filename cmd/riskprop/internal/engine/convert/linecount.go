@@ -26,8 +26,13 @@ func (c *lineCount) of(row *cursor) int {
 	return c.last
 }
 
+// file returns the file that contains a global line number.
+func (c *lineCount) file(line int) countedFile {
+	return c.files[sort.Search(len(c.files), func(i int) bool { return c.files[i].before >= line })-1]
+}
+
 // place converts a global line number to "file:line".
 func (c *lineCount) place(line int) string {
-	file := c.files[sort.Search(len(c.files), func(i int) bool { return c.files[i].before >= line })-1]
+	file := c.file(line)
 	return fmt.Sprintf("%s:%d", file.name, line-file.before)
 }

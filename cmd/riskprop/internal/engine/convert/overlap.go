@@ -18,15 +18,21 @@ type origin struct {
 	hasIDs bool
 }
 
-// addToDay adds p to the checksum of its day. The checksum omits p.kind, because two source systems
-// may use different names for the same transaction type.
-func (c *duplicateChecker) addToDay(p payment) {
+// addToDay adds r's payment to the checksum of its day. The checksum omits the kind, because two
+// source systems may use different names for the same transaction type.
+func (c *duplicateChecker) addToDay(r *parsedRow, inRange bool) {
+	p := r.payment
 	slot := 2 * uint(p.day)
 	if p.source == 0 && p.flags&notCash == 0 {
 		slot++
 	}
-	c.sums[slot%uint(len(c.sums))] += maphash.Comparable(c.seen.repeats.seed, [3]uint64{
+	slot %= uint(len(c.sums))
+	checksum := maphash.Comparable(c.seen.repeats.seed, [3]uint64{
 		uint64(p.source)<<32 | uint64(p.destination), uint64(p.day)<<8 | uint64(p.flags), uint64(p.amount)})
+	c.sums[slot] += checksum
+	if inRange {
+		c.addToCopies(p, r.identity.hasID, slot, checksum)
+	}
 }
 
 // compareDays records an overlap if the current file shares a daily checksum with an earlier file,
@@ -46,10 +52,5 @@ func (c *duplicateChecker) compareDays() {
 	if twin != "" {
 		c.seen.overlaps.addAt(c.row.Name + ", also in " + twin)
 	}
-}
-
-// exportedTwice reports whether files overlap, and at least a quarter of the rows are repeats.
-func (d *duplicates) exportedTwice(rows int) bool {
-	repeated := d.identical.count * int(d.repeats.mask+1) // extrapolate from the sample to all rows
-	return d.overlaps.count > 0 && 4*repeated >= rows
+	c.seen.copies.addFile(c.row.Name, c.days[:])
 }

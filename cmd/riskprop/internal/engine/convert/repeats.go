@@ -25,13 +25,17 @@ type repeats struct {
 	mask    uint64 // a row is sampled if hash&mask == 0
 	partial bool   // some row hashes omit unused columns, which are not read from Parquet files
 	lines   lineCount
+
+	acrossFiles int // number of rows that repeat a row of an earlier file; set by finish
 }
 
 type repeatShard struct {
-	seen    []uint64
+	seen    []hashedRow
 	pending []hashedRow
 	count   int // number of repeated rows
 	first   int // line number of the first repeated row
+
+	acrossFiles int // number of repeated rows whose first occurrence is in an earlier file
 }
 
 type hashedRow struct {
@@ -55,7 +59,7 @@ func (r *repeats) add(row *cursor, id identity) {
 // check counts the repeats among the pending rows. It halves the sampling rate if more than
 // maxHashes hashes are stored.
 func (r *repeats) check() {
-	parallel.For(len(r.shards), func(i int) { r.shards[i].check(r.mask) })
+	parallel.For(len(r.shards), func(i int) { r.shards[i].check(r.mask, &r.lines) })
 	r.pending = 0
 	distinct := 0
 	for _, s := range r.shards {
@@ -66,28 +70,32 @@ func (r *repeats) check() {
 	}
 }
 
-func (s *repeatShard) check(mask uint64) {
+func (s *repeatShard) check(mask uint64, lines *lineCount) {
 	if len(s.pending) == 0 && mask == 0 {
 		return
 	}
-	seen := slices.DeleteFunc(s.seen, func(hash uint64) bool { return hash&mask != 0 })
+	seen := slices.DeleteFunc(s.seen, func(row hashedRow) bool { return row.hash&mask != 0 })
 	// slots is an open-addressing hash table of 1-based indices into seen.
 	slots := make([]uint32, 2<<bits.Len(uint(len(seen)+len(s.pending))))
 	find := func(hash uint64) *uint32 {
 		for i := hash >> 32; ; i++ {
-			if slot := &slots[i&uint64(len(slots)-1)]; *slot == 0 || seen[*slot-1] == hash {
+			if slot := &slots[i&uint64(len(slots)-1)]; *slot == 0 || seen[*slot-1].hash == hash {
 				return slot
 			}
 		}
 	}
-	for i, hash := range seen {
-		*find(hash) = uint32(i + 1)
+	for i, row := range seen {
+		*find(row.hash) = uint32(i + 1)
 	}
 	for _, row := range s.pending {
-		if slot := find(row.hash); *slot == 0 {
-			seen = append(seen, row.hash)
+		slot := find(row.hash)
+		if *slot == 0 {
+			seen = append(seen, row)
 			*slot = uint32(len(seen))
 			continue
+		}
+		if seen[*slot-1].line <= lines.file(row.line).before {
+			s.acrossFiles++
 		}
 		s.count++
 		if s.count == 1 {
@@ -104,6 +112,7 @@ func (r *repeats) finish() (twice tally) {
 	first := math.MaxInt
 	for _, s := range r.shards {
 		twice.count += s.count
+		r.acrossFiles += s.acrossFiles
 		if s.count > 0 && s.first < first {
 			first = s.first
 			twice.first = r.lines.place(first)

@@ -25,7 +25,7 @@ type Result struct {
 	LeftOut       LeftOut
 	Reversals     int     // number of reversal rows
 	Mirrored      float64 // total amount found in both the payer's and the payee's statement
-	ExportedTwice bool    // files overlap, and at least a quarter of the rows are repeats
+	ExportedTwice bool    // at least a quarter of the rows count twice, because two files list them
 	Notes         []Note
 
 	Totals         []Total  // grand total, then one total per outcome ("kept", "netted" and so on)
@@ -102,7 +102,7 @@ func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *R
 		LeftOut:       j.leftOut,
 		Reversals:     j.reversals,
 		Mirrored:      j.netter.mirrored,
-		ExportedTwice: n.duplicates.exportedTwice(outcomes[outcomeRead].rows),
+		ExportedTwice: n.exportedTwice(),
 		Notes:         n.review(banks, sums),
 		ControlSum:    j.totals.control.amount(),
 	}

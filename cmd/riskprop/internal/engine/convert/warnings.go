@@ -54,6 +54,10 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 			count, ledger.Quote(a.id), human.Printable(n.banks.names[a.bank]))
 	}
 	out.warnOfPeriods(n, sums)
+	if n.exportedTwice() {
+		out.warn("two files list the same payments, possibly with other amounts, the first in %s; "+
+			"they count twice, so move the outdated file out of the export", n.duplicates.copies.copied.first)
+	}
 	out.warnOfRows(n.findings, n.duplicates, &n.journal.netter)
 	for _, l := range n.layouts {
 		out.warnOfLayout(l, n.mapping.Sources != nil)
