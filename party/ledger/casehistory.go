@@ -19,10 +19,16 @@ type caseHistory struct {
 	// overruled holds reports that match a clearance but stay in force because the lines are
 	// unordered; see [Event.Unordered].
 	overruled []conflict
+	// ignored is the account's last event if it is [Open], and has no effect in any month because
+	// of the clearance above it.
+	ignored *Event
 }
 
 // conflict pairs a report with a clearance of the same account.
 type conflict struct{ report, clearing *Event }
+
+// reopening holds the line numbers of an [Open] event and of the clearance that overrides it.
+type reopening struct{ line, clearing int }
 
 func (e Event) month() month { return month(e.Date / 100) }
 
@@ -119,10 +125,22 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 			}
 		}
 	}
+	if last := &events[own[len(own)-1]]; last.Meaning == Open && h.overrides(*last) {
+		h.ignored = last
+	}
 	slices.SortFunc(h.reports, func(a, b Event) int { return cmp.Compare(a.Date, b.Date) })
 	h.reports = slices.CompactFunc(h.reports, func(a, b Event) bool { return a.month() == b.month() })
 	return h
 }
+
+// overrides reports whether h.clearing prevails in every month over e, a later line of a journal.
+func (h caseHistory) overrides(e Event) bool {
+	inJournal := !e.Unordered && h.clearing.Line > 0 && e.Line > h.clearing.Line
+	return inJournal && !h.clearing.precedes(e)
+}
+
+// precedes reports whether e has a date, and next is dated in a later month.
+func (e Event) precedes(next Event) bool { return e.Dated() && next.month() > e.month() }
 
 // status returns the event that determines the account's status in the given month. Pass 0 if the
 // month is unknown.
@@ -136,7 +154,7 @@ func (h caseHistory) status(covered month) Event {
 		return h.reports[last]
 	case h.clearing.Meaning == "":
 		return h.other
-	case h.clearing.Dated() && h.other.month() > h.clearing.month() && h.clearing.month() != covered:
+	case h.clearing.precedes(h.other) && h.clearing.month() != covered:
 		return h.other // a new case was opened after the clearance
 	}
 	return h.clearing

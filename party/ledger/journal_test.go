@@ -226,3 +226,46 @@ func TestStrangersOfCopiedLabels(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestOpenLinesWithoutEffectCauseWarnings(t *testing.T) {
+	for lines, want := range map[string]bool{
+		"a,cleared,2026-10-15 a,open,2026-10-15":                 true,
+		"a,cleared,2026-10-15 a,open,2026-10-31":                 true,
+		"a,cleared,2026-10-15 a,pending,2026-09":                 true,
+		"a,cleared,2026-10 a,open,":                              true,
+		"a,cleared, a,open,2026-11":                              true,
+		"a,open,2026-10-20 a,cleared,2026-10 a,open,2026-10-01":  true,
+		"a,SAR,2026-10-15 a,cleared,2026-10 a,open,2026-10-15":   true,
+		"a,open,2026-10 a,cleared,2026-10":                       false,
+		"a,cleared,2026-10 a,open,2026-11":                       false,
+		"a,cleared,2026-10 b,open,2026-10":                       false,
+		"a,cleared,2026-10 a,open,2026-10 a,cleared,2026-10":     false,
+		"a,cleared,2026-10 a,open,2026-10 a,reported,2026-10":    false,
+		"a,cleared,2026-10 a,reported,2026-11 a,open,2026-10-15": false,
+	} {
+		rows := strings.Fields(lines)
+		place := fmt.Sprintf("L.csv:%d: ", len(rows)+1)
+		atLastLine := func(warning string) bool { return strings.HasPrefix(warning, place) }
+		got := journalOf(rows...).Labels(new(Ledger))
+		if slices.ContainsFunc(got.Warnings, atLastLine) != want || (got.Notices != nil) != want {
+			t.Errorf("%s: %q", lines, got.Warnings)
+		}
+		export := "id,label,date,alert\n" + strings.Join(rows, ",1\n") + ",1"
+		if got := ReadJournal(File{"L.csv", []byte(export)}, JournalFormat{}).Labels(new(Ledger)); got.Notices != nil {
+			t.Errorf("an export of %s: %q", lines, got.Notices)
+		}
+		if !want {
+			continue
+		}
+		// Follow the advice, which names the line to delete.
+		var line int
+		_, advice, _ := strings.Cut(got.Notices[0], "on line ")
+		if _, err := fmt.Sscan(advice, &line); err != nil {
+			t.Fatal(err)
+		}
+		got = journalOf(slices.Delete(rows, line-2, line-1)...).Labels(new(Ledger))
+		if got.Outcomes["a"] == Cleared || got.Warnings != nil {
+			t.Errorf("%s without line %d: %+v", lines, line, got)
+		}
+	}
+}

@@ -163,17 +163,22 @@ func (j *Journal) buildLabels(l *Ledger, spell func(id string) string, keep func
 	covered := l.month()
 	elsewhere := func(c conflict) bool { return covered != 0 && c.clearing.month() != covered }
 	var all caseHistory
+	var ignored []reopening
 	for id, own := range j.byAccount(spell) {
 		h := newCaseHistory(j.Events, own)
 		all.withdrawals = append(all.withdrawals, h.withdrawals...)
 		all.overruled = append(all.overruled, h.overruled...)
 		all.conflicts = append(all.conflicts, slices.DeleteFunc(h.conflicts, elsewhere)...)
 		status := h.status(covered)
+		inMonth := covered == 0 || !status.Dated() || status.month() == covered
+		if h.ignored != nil && status.Meaning == Cleared && inMonth {
+			ignored = append(ignored, reopening{h.ignored.Line, status.Line})
+		}
 		if status.Meaning != Open {
 			labels.labelled++
 			if l.hasAccount(id) {
 				labels.found++
-			} else if status.Line > 0 && (covered == 0 || !status.Dated() || status.month() == covered) {
+			} else if status.Line > 0 && inMonth {
 				labels.unknownAccounts = append(labels.unknownAccounts, unknownAccount{id, status.Line})
 			}
 		}
@@ -193,7 +198,19 @@ func (j *Journal) buildLabels(l *Ledger, spell func(id string) string, keep func
 	}
 	j.describe(&labels)
 	j.describeConflicts(&labels, all)
+	j.describeIgnored(&labels, ignored)
 	return labels
+}
+
+// describeIgnored adds warnings about lines that seem to reopen a cleared case, but have no effect.
+func (j *Journal) describeIgnored(labels *Labels, ignored []reopening) {
+	warnings := firstFew(j, ignored, shown, "lines that do not reopen a case", func(r reopening) string {
+		return fmt.Sprintf("%s:%d: this line does not reopen the case, which stays cleared: if the clearance on "+
+			"line %d was a mistake, delete that line; for a new case, date this line in a later month than that one",
+			j.Name, r.line, r.clearing)
+	})
+	labels.Notices = append(labels.Notices, warnings...)
+	labels.Warnings = append(labels.Warnings, warnings...)
 }
 
 // describeConflicts adds warnings about clearances that withdraw or contradict a report.
