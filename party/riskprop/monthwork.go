@@ -148,7 +148,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 	w.folders.WarnOfEdits(w.month)
 	w.exports.WarnOfStrayMappings(w.month)
 	w.exports.HashAtStart(w.month)
-	for refreshed := w.DryRun; ; refreshed = true {
+	for first := true; ; first = false {
 		if err := w.readLog(ctx); err != nil {
 			return "", cmp.Or(w.pauseIfCancelled(ctx), err)
 		}
@@ -157,7 +157,10 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 			return "", err
 		}
 		next := step.Next(s)
-		if !refreshed && next.Kind != step.Idle {
+		if first {
+			w.review(ctx, s, next)
+		}
+		if first && !w.DryRun && next.Kind != step.Idle {
 			w.reports.MendTables(w.month)
 			w.reports.RefreshPrevious(w.month, w.dropLedger)
 		}
@@ -222,29 +225,6 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 		return w.withdraw(ctx, next)
 	}
 	return context.Cause(ctx)
-}
-
-// warnIfFrozen warns if the export has changed too late for the session to use it. A dry run also
-// reports whether repeating the month with the new export would fail or raise alarms.
-func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step.Step) {
-	frozen := (next.Kind == step.TakePart && !s.Terms.Retries) || next.Kind == step.Done
-	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
-		return
-	}
-	w.notifier.WarnOnce("the export or its mapping has changed since %s began, but the results use the original: "+
-		"if that was wrong, %s", next.Session, w.repeatAdvice())
-	if !w.DryRun {
-		return
-	}
-	alarms, err := w.builder.TryExport(ctx)
-	if err != nil {
-		w.notifier.WarnOnce("a repeat would fail: %v", err)
-	} else if alarms == nil {
-		w.Hooks.Notify(Info, "A repeat can read the new export, and would raise no alarm.")
-	}
-	for _, alarm := range alarms {
-		w.notifier.WarnOnce("a repeat would raise an alarm: %s", alarm.Message)
-	}
 }
 
 func (w *monthWork) repeatAdvice() string {

@@ -50,7 +50,9 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 // readLedger calls loadLedger and warns about problems in the data.
 func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
-	if err == nil && len(l.Warnings) > 0 { // report only the count, because the warnings name accounts
+	if err == nil && r.warnOfData != nil {
+		r.warnOfData(l.Warnings)
+	} else if err == nil && len(l.Warnings) > 0 { // report only the count, because the warnings name accounts
 		remedy := "read Ledger.Warnings in Trace.Loaded"
 		if _, onDisk := r.data.(Dir); onDisk {
 			remedy = "run riskprop check with --config and --session"

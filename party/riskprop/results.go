@@ -92,18 +92,22 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, nil
 	}
 	labels, err := analysis.ReadLabels(string(dir), l)
+	if r.labels != nil { // a month reports on its labels itself
+		return labels, err
+	}
+	check := "riskprop check --data " + human.ShellWord(string(dir))
 	path := config.LabelsOf(string(dir)).Path
 	name := filepath.Base(path)
 	switch {
 	case err != nil:
-		return ledger.Labels{}, fmt.Errorf("cannot read %s in %s (run riskprop check for details). "+
-			"Correct or remove it", name, filepath.Dir(path))
+		return ledger.Labels{}, fmt.Errorf("cannot read %s in %s (run %s for details). Correct or remove it",
+			name, filepath.Dir(path), check)
 	case labels.Warnings != nil:
-		r.Notify(Warning, "%s has unknown labels or questionable lines: run riskprop check to list them", name)
-	case labels.ByID != nil:
+		r.Notify(Warning, "%s has unknown labels or questionable lines: run %s to list them", name, check)
+	case len(labels.Words) > 0:
 		// labels.Summary quotes the labels, which may be notes such as "cleared after a call".
-		r.Notify(Remark, "%s has outcomes for %s: run riskprop check to see how its labels are read",
-			path, human.Count(len(labels.Outcomes), "account"))
+		r.Notify(Remark, "%s has outcomes for %s: run %s to see how its labels are read",
+			path, human.Count(len(labels.Outcomes), "account"), check)
 	}
 	return labels, nil
 }

@@ -59,6 +59,9 @@ type source struct {
 	cache  cache.Reader     // cache used when data is a Dir; set in monthly runs
 	labels *outcomes.Reader // labels of a monthly run; if nil, they come from the data folder
 
+	// warnOfData shows the ledger's warnings in a monthly run. If nil, they are only counted.
+	warnOfData func(warnings []string)
+
 	scoresOnly bool // whether to leave the report and the cases as they are
 }
 

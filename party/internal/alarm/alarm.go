@@ -72,6 +72,11 @@ func NewExport(message string) Alarm {
 	return Alarm{Kind: Export, Subject: subject, Message: message}
 }
 
+// IsDoubling reports whether a is the [Export] alarm about two files with the same payments.
+func (a Alarm) IsDoubling() bool {
+	return strings.HasPrefix(a.Message, "a quarter or more of the rows repeat")
+}
+
 // MarshalText encodes the alarm as its message.
 func (a Alarm) MarshalText() ([]byte, error) { return []byte(a.Message), nil }
 

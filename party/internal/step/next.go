@@ -76,14 +76,15 @@ func (s Snapshot) stale() bool {
 }
 
 // history returns the next step in History mode, which keeps an earlier month's data up to date
-// with its export. Data that are bound to a session are left unchanged.
+// with its export. Data that are bound to a session are left unchanged. Unaccepted alarms may be
+// the fault of the month before, so they are checked again when that one changes.
 func (s Snapshot) history() Step {
 	switch r := s.Record; {
 	case r.Session != "":
 		return Step{Kind: Usable}
 	case s.Broken:
 		return Step{Kind: Fail}
-	case s.Inputs.Export != "" && s.Inputs.Export != r.Export:
+	case s.Inputs.Export != "" && (s.Inputs.Export != r.Export || (s.NewHistory && r.AwaitsPerson())):
 		return Step{Kind: Prepare, Inputs: Inputs{Export: s.Inputs.Export}}
 	case !r.Exists():
 		return Step{Kind: NoExport}

@@ -34,6 +34,12 @@ type Record struct {
 	// the Inputs.Export digest of the last such failure. The existing data are kept while that
 	// digest stays the same.
 	Refused string `json:"refused,omitempty"`
+	// History is the digest of the earlier months' exports when this export was compared with them.
+	// Releases up to 0.8.0 omit it.
+	History string `json:"history,omitempty"`
+	// Warnings holds the warnings about the export, which may name accounts. It is nil, rather than
+	// empty, if a release up to 0.8.0 prepared or last saved the month.
+	Warnings []string `json:"warnings,omitzero"`
 
 	// Written describes the data files as they were built, by name. It omits totals.json, and is
 	// nil in releases up to 0.6.0.

@@ -30,6 +30,10 @@ type Snapshot struct {
 	Results bool     // the scores of Record.Session exist on disk
 	Kept    string   // a session that belongs to the current Terms but whose data have been archived
 
+	// NewHistory is set in History mode if the earlier months' exports have changed since the
+	// month's export was compared with them.
+	NewHistory bool
+
 	// Uploading is set while export files are still arriving. Inputs excludes those files, and no
 	// attempt begins in the meantime.
 	Uploading bool

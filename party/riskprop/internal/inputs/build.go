@@ -3,7 +3,6 @@ package inputs
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,8 +12,6 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/export"
-	"riskprop/party/human"
 	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
@@ -69,17 +66,12 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		return fmt.Errorf("%s was not created by riskprop monthly: move it away, or use riskprop party",
 			b.Folders.Dir(month))
 	}
-	parent := filepath.Dir(b.Config.Store().DataDir(month))
-	stage, remove, err := disk.Stage(parent)
+	stage, remove, err := b.stage(month)
 	if err != nil {
 		return err
 	}
-	b.cleanups = append(b.cleanups, func() {
-		remove()
-		_ = os.Remove(parent) // fails harmlessly unless the folder is empty
-	})
 	dir := filepath.Join(stage, b.Config.Name)
-	alarms := old.Alarms.OfKind(alarm.Export)
+	found := findings{alarms: old.Alarms.OfKind(alarm.Export), warnings: old.Warnings, history: old.History}
 	listed := b.Exports.Rehash(month)
 	files, sameFiles := b.Exports.contentDigest(month, b.Folders.Dir(month), old)
 	if damage := store.CheckData(b.Folders.Dir(month), store.DataFiles...); damage != nil {
@@ -92,7 +84,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		b.Notifier.Notify(client.Info, "The export of %s is gone; reusing its prepared data.", month)
 		err = copyPrepared(b.Folders.Dir(month), dir)
 	} else {
-		alarms, err = b.prepare(ctx, month, stage)
+		found, err = b.prepare(ctx, month, stage)
 		if b.Exports.changed(month, listed, next.Inputs.Export) {
 			remove()
 			return context.Cause(ctx) // not a failure unless ctx is cancelled; the next step prepares the new export
@@ -102,17 +94,19 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		return err
 	}
 	if s != nil {
-		alarms = append(alarms, s.alarms()...)
+		found.alarms = append(found.alarms, s.alarms()...)
 	}
-	record := old.Rebuilt(next.Inputs, alarms)
+	record := old.Rebuilt(next.Inputs, found.alarms)
 	record.Files = files
+	record.History = found.history
+	record.Warnings = found.warnings
 	if sameFiles || (old.Accepted != "" && samePayments(dir, b.Folders.Dir(month))) {
 		b.carryOverAcceptance(month, dir, old, &record)
 	}
 	if s != nil {
 		if err := s.score(ctx, dir, &record); err != nil {
 			return fmt.Errorf("cannot compute the initial scores: %w",
-				cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails)))
+				cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails(month))))
 		}
 	}
 	if s != nil && s.lostReports > 0 {
@@ -133,6 +127,20 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	}
 	defer remove()
 	return b.Folders.Replace(month, dir)
+}
+
+// stage creates a temporary folder beside month's data. [Builder.Close] removes it at the latest.
+func (b *Builder) stage(month store.Month) (dir string, remove func(), err error) {
+	parent := filepath.Dir(b.Config.Store().DataDir(month))
+	dir, remove, err = disk.Stage(parent)
+	if err != nil {
+		return "", nil, err
+	}
+	b.cleanups = append(b.cleanups, func() {
+		remove()
+		_ = os.Remove(parent) // fails harmlessly unless the folder is empty
+	})
+	return dir, remove, nil
 }
 
 // HasModelScores reports whether the initial scores in dir come from a model.
@@ -165,55 +173,6 @@ func copyOf(path, name string) disk.File {
 		_, err = io.Copy(out, in)
 		return err
 	}}
-}
-
-// prepare runs a child process that converts month's export and compares it with the latest usable
-// earlier month. The request to the child includes neither the bank's configuration nor its
-// identity.
-func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (alarms alarm.List, err error) {
-	previous, err := b.baseline(ctx, month)
-	if err != nil {
-		return nil, err
-	}
-	c := b.Config
-	b.Exports.WarnOfStrayMappings(month)
-	progress := func(percent int) { notify.Steps(b.Notifier.Hooks, "preparing "+b.Exports.dir(month), percent, 100) }
-	progress(0)
-	reply, err := export.Prepare(ctx, cmp.Or(b.program, "riskprop"), export.Request{
-		Bank: c.Name, Month: string(month), Export: b.Exports.dir(month), Mapping: c.Monthly.Mapping,
-		Invitation: c.Consortium, Previous: previous, Out: out, Progress: progress,
-	})
-	b.Notifier.WarnRedacted(b.Exports.dir(month), reply.Warnings)
-	if err == nil && reply.Error != "" {
-		err = rejectedExportError{b.Notifier.Redact(errors.New(reply.Error), notify.SeeDetails)}
-	}
-	if err != nil {
-		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot prepare the export of %s: %w", month, err))
-	}
-	if store.Exists(filepath.Join(out, c.Name, config.LabelsFile)) {
-		return nil, fmt.Errorf("%s maps a label column, which riskprop monthly does not read: remove it, "+
-			"and put the labels in %s", c.Monthly.Mapping, c.Monthly.Labels)
-	}
-	compared := "There is no previous month to compare it with."
-	if previous != "" {
-		compared = "The comparison with the previous month raised " + human.Count(len(reply.Alarms), "alarm") + "."
-	}
-	b.Notifier.Notify(client.Info, "Prepared %s: kept %d of %d rows. %s", month, reply.Kept, reply.Read, compared)
-	for _, message := range reply.Alarms {
-		alarms = append(alarms, alarm.NewExport(message))
-	}
-	return alarms, nil
-}
-
-// TryExport checks that the month's export can be converted. It returns any alarms and discards the
-// converted data.
-func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) {
-	stage, remove, err := disk.Stage(filepath.Dir(b.Config.Store().DataDir(b.Month)))
-	if err != nil {
-		return nil, err
-	}
-	defer remove()
-	return b.prepare(ctx, b.Month, stage)
 }
 
 // carryOverAcceptance copies the user's acceptance of alarms from old to record, unless record has

@@ -43,8 +43,7 @@ func (b *Builder) earlierFolder(ctx context.Context, month store.Month, needed .
 		case next.Kind == step.Usable && store.CheckData(b.Folders.Dir(month), needed...) == nil:
 			return b.Folders.Dir(month), nil
 		case next.Kind == step.Alarm:
-			b.Notifier.WarnOnce("%s has unaccepted alarms and is not used for comparison or training: "+
-				"run riskprop monthly --month %[1]s to see them", month)
+			b.WarnOfAlarms(month)
 			return "", nil
 		}
 		err = b.Folders.WithLock(month, func() error {
@@ -100,6 +99,8 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 		b.Notifier.WarnOnce("the current mapping cannot read the export of %s, so its prepared data are kept: "+
 			"to read it again, add its layout under sources", month)
 		s.Inputs.Export = record.Export
+	} else if record.AwaitsPerson() {
+		s.NewHistory = record.History != store.Digest(b.describeHistory(month))
 	}
 	err = cmp.Or(err, b.unprepared[month])
 	s.Broken = err != nil

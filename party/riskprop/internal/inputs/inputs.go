@@ -79,16 +79,7 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 		return in, err
 	}
 	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
-	for _, month := range r.Month.History() {
-		// Errors ignored here resurface when the month is used.
-		record, _ := r.Folders.Record(month)
-		digest := record.Export
-		if record.Session == "" { // an earlier month is not rebuilt once a session has used its data
-			present, _ := r.Exports.earlierDigest(month)
-			digest = cmp.Or(present, digest)
-		}
-		text = fmt.Appendln(text, digest+record.Accepted)
-	}
+	text = append(text, r.describeHistory(r.Month)...)
 	if settings.Learn {
 		if r.training.experience, err = r.readExperience(); err != nil {
 			return in, err
@@ -103,6 +94,22 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	}
 	in.Training = store.Digest(text)
 	return in, nil
+}
+
+// describeHistory returns a text that changes with the exports and the accepted alarms of the
+// months before month.
+func (o Options) describeHistory(month store.Month) (text []byte) {
+	for _, earlier := range month.History() {
+		// Errors ignored here resurface when the month is used.
+		record, _ := o.Folders.Record(earlier)
+		digest := record.Export
+		if record.Session == "" { // an earlier month is not rebuilt once a session has used its data
+			present, _ := o.Exports.earlierDigest(earlier)
+			digest = cmp.Or(present, digest)
+		}
+		text = fmt.Appendln(text, digest+record.Accepted)
+	}
+	return text
 }
 
 // filterUploadError returns err unless it indicates an unfinished upload, in which case it warns,

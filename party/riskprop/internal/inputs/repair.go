@@ -64,18 +64,17 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 	if _, same := b.Exports.contentDigest(month, dir, record); err != nil || !same {
 		return err
 	}
-	stage, remove, err := disk.Stage(filepath.Dir(b.Config.Store().DataDir(month)))
+	stage, remove, err := b.stage(month)
 	if err != nil {
 		return err
 	}
-	b.cleanups = append(b.cleanups, remove)
 	if _, err := b.prepare(ctx, month, stage); err != nil {
 		return err
 	}
 	fresh := filepath.Join(stage, b.Config.Name)
 	if s != nil && store.CheckData(dir, config.AccountsFile, config.ReasonsFile, store.UnscaledFile) != nil {
 		if err := s.score(ctx, fresh, new(step.Record)); err != nil {
-			return cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails))
+			return cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails(month)))
 		}
 	}
 	var files []disk.File

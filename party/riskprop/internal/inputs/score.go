@@ -206,7 +206,7 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 		return own || reports[0].Date == 0
 	})
 	m.Dates = m.Labels.Dates
-	s.Notifier.WarnRedacted(journal.Name, journal.Strangers(m.Ledger, m.Labels))
+	s.Notifier.WarnRedacted(s.Month, journal.Name, journal.Strangers(m.Ledger, m.Labels))
 	latest := string(s.Month)
 	seen := make(map[string]string)
 	// Include the current month: if it is being repeated, it already has a run.

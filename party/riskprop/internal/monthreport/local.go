@@ -11,6 +11,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
@@ -148,12 +149,13 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	if before := store.ReadRun(dir); before.Err == nil && before.Method == manifest.Method() {
 		limit = before.Rules.HubLimit // keep the original limit, so that new labels do not change the scores
 	}
-	own, err := w.readLedger(data, propagate.Rules(manifest).WithHubLimit(limit).Itemized().Compacted(), banks)
+	own, err := w.ReadLedger(data, propagate.Rules(manifest).WithHubLimit(limit).Itemized().Compacted(), banks)
 	if err == nil {
 		err = own.CheckPeriods()
 	}
 	if err != nil {
-		return w.Notifier.Redact(err, "cannot read the data (run riskprop check for details)")
+		return w.Notifier.Redact(err, "cannot read the data: for details, run riskprop check --data "+
+			human.ShellWord(data))
 	}
 	w.Notifier.Notify(client.Activity, "writing the local report")
 	result := mark.Result(manifest, banks, own)
@@ -174,7 +176,8 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	return nil
 }
 
-func (w *Writer) readLedger(dir string, rules ledger.Rules, banks []string) (*ledger.Ledger, error) {
+// ReadLedger reads the bank's data in dir, using their cache.
+func (w *Writer) ReadLedger(dir string, rules ledger.Rules, banks []string) (*ledger.Ledger, error) {
 	files, err := config.ReadBank(dir)
 	if err != nil {
 		return nil, err

@@ -28,14 +28,19 @@ func (n *Notifier) Redact(err error, text string) error {
 	return errors.New(text)
 }
 
-// SeeDetails tells the user how to view details omitted when [Notifier.Detailed] is false.
-const SeeDetails = "details omitted because they may name accounts: run riskprop monthly --dry-run " +
-	"without --json-logs, or riskprop report for a finished month"
+// SeeDetails tells the user how to view the details about month that are omitted when
+// [Notifier.Detailed] is false.
+func SeeDetails(month store.Month) string {
+	return "details omitted because they may name accounts: run riskprop monthly --month " + string(month) +
+		" --dry-run without --json-logs"
+}
 
-// WarnRedacted emits warnings in full if n.Detailed is set, and otherwise only their count.
-func (n *Notifier) WarnRedacted(about string, warnings []string) {
+// WarnRedacted emits warnings in full if n.Detailed is set, and otherwise only their count. A dry
+// run of month must show them.
+func (n *Notifier) WarnRedacted(month store.Month, about string, warnings []string) {
 	if !n.Detailed && len(warnings) > 0 {
-		warnings = []string{fmt.Sprintf("%s about %s: %s", human.Count(len(warnings), "warning"), about, SeeDetails)}
+		count := human.Count(len(warnings), "warning")
+		warnings = []string{fmt.Sprintf("%s about %s: %s", count, about, SeeDetails(month))}
 	}
 	for _, warning := range warnings {
 		n.Notify(client.Warning, "%s", warning)

@@ -15,9 +15,9 @@ func TestOnlyDetailedMessagesNameAccounts(t *testing.T) {
 		var said []string
 		n := Notifier{Detailed: detailed}
 		n.Progress = func(e client.Event) { said = append(said, e.Text) }
-		n.WarnRedacted("the labels", nil)
-		n.WarnRedacted("the labels", []string{"acc-1 is unknown"})
-		said = append(said, n.Redact(errors.New("acc-1 is invalid"), SeeDetails).Error())
+		n.WarnRedacted("2026-11", "the labels", nil)
+		n.WarnRedacted("2026-11", "the labels", []string{"acc-1 is unknown"})
+		said = append(said, n.Redact(errors.New("acc-1 is invalid"), SeeDetails("2026-11")).Error())
 		wrong := func(text string) bool { return strings.Contains(text, "acc-1") != detailed }
 		if len(said) != 2 || slices.ContainsFunc(said, wrong) {
 			t.Errorf("detailed is %t: %q", detailed, said)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"riskprop/party/client"
@@ -169,12 +170,12 @@ func (r *Reader) notifyChange(o *Snapshot) {
 	if r.notifier.Detailed && len(o.Journal.Events) > 0 && o.State.Unreadable == 0 {
 		r.notifier.Notify(client.Info, "%s", o.summary)
 	}
-	r.notifier.WarnRedacted(o.Journal.Name, o.warnings)
+	r.notifier.WarnRedacted(r.month, o.Journal.Name, o.warnings)
 	notices := o.notices
 	if !r.notifier.Detailed && o.State.Unreadable > 0 {
-		notices = []string{notices[0] + "; " + notify.SeeDetails}
+		notices = []string{notices[0] + "; " + notify.SeeDetails(r.month)}
 		for _, place := range o.State.Problems {
-			notices = append(notices, "cannot read "+place)
+			notices = append(notices, "cannot read "+strings.TrimPrefix(place, "cannot read: "))
 		}
 		if o.Fall != nil {
 			notices = append(notices, o.Fall.Message)
