@@ -37,14 +37,15 @@ var scenarios = map[string]struct {
 	script, folder string
 	maxBytes       int64
 }{
-	"sessions": {"make.txtar", ".", 1_200_000},
-	"invited":  {"make6.txtar", "invited", 2_400_000},
-	"months":   {"makemonths.txtar", "months", 4_000_000},
-	"shared":   {"makeshared.txtar", "shared", 2_500_000},
-	"owners":   {"makeowners.txtar", "owners", 2_000_000},
-	"mappings": {"makemappings.txtar", "mappings", 100_000},
-	"verified": {"makeverified.txtar", "verified", 1_000_000},
-	"tables":   {"maketables.txtar", "tables", 100_000},
+	"sessions":  {"make.txtar", ".", 1_200_000},
+	"invited":   {"make6.txtar", "invited", 2_400_000},
+	"months":    {"makemonths.txtar", "months", 4_000_000},
+	"shared":    {"makeshared.txtar", "shared", 2_500_000},
+	"owners":    {"makeowners.txtar", "owners", 2_000_000},
+	"mappings":  {"makemappings.txtar", "mappings", 100_000},
+	"verified":  {"makeverified.txtar", "verified", 1_000_000},
+	"tables":    {"maketables.txtar", "tables", 100_000},
+	"originals": {"makeoriginals.txtar", "originals", 400_000},
 }
 
 // readers lists the scripts that read fixtures. Each runs on every release that contains its path.
@@ -59,6 +60,7 @@ var readers = []struct{ path, script string }{
 	{"mappings", releases + "/readmappings.txtar"},
 	{"verified", releases + "/readverified.txtar"},
 	{"tables", releases + "/readtables.txtar"},
+	{"originals", releases + "/readoriginals.txtar"},
 }
 
 // TestReleases checks that this version reads the files written by each release and produces the
