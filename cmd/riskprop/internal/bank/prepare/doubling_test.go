@@ -94,7 +94,7 @@ func TestAlarmAboutTwoFilesWithTheSamePayments(t *testing.T) {
 				if reply.Error != "" || slices.ContainsFunc(reply.Alarms, doubled) != c.want {
 					t.Errorf("%s: %+v", month, reply)
 				}
-				named := func(warning string) bool { return strings.Contains(warning, "b.csv, also in") }
+				named := func(warning string) bool { return strings.Contains(warning, "a.csv and ") }
 				if c.want && !slices.ContainsFunc(reply.Warnings, named) {
 					t.Errorf("%s: no warning names the files: %q", month, reply.Warnings)
 				}

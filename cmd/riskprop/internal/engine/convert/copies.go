@@ -51,7 +51,7 @@ func (c *copies) addFile(name string, days []fileDay) {
 			continue
 		}
 		c.copied.count += day.rows
-		c.copied.first = cmp.Or(c.copied.first, name+", also in "+original)
+		c.copied.first = cmp.Or(c.copied.first, original+" and "+name)
 	}
 }
 

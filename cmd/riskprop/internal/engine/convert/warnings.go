@@ -55,8 +55,9 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	}
 	out.warnOfPeriods(n, sums)
 	if n.exportedTwice() {
-		out.warn("two files list the same payments, possibly with other amounts, the first in %s; "+
-			"they count twice, so move the outdated file out of the export", n.duplicates.copies.copied.first)
+		out.warn("two files list the same payments, possibly with other amounts: %s; they count twice, so "+
+			"move an outdated file out of the export, or map transactions.id if extracts overlap",
+			n.duplicates.copies.copied.first)
 	}
 	out.warnOfRows(n.findings, n.duplicates, &n.journal.netter)
 	for _, l := range n.layouts {
