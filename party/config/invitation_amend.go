@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +25,8 @@ import (
 type Amendment struct {
 	// From is the first month affected. It defaults to the current month, or to the invitation's
 	// first month if that is later. In a first edition, an empty From covers all months, unless Log
-	// ends in -YEAR or -MONTH. In that case From defaults to the previous month.
+	// ends in -YEAR or -MONTH. In that case From defaults to the previous month. If From is the only
+	// field set and precedes the invitation's first month, it becomes the first month.
 	From       string
 	Consortium *Consortium
 	Earlier    []*Consortium // consortia that used the log before there was an invitation
@@ -53,6 +55,9 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	}
 	if a.From != "" && !IsMonth(a.From) {
 		return nil, fmt.Errorf("invalid --from %.40q: expected YYYY-MM", a.From)
+	}
+	if v.text != nil && a.From != "" && a.From < v.months[0] && reflect.DeepEqual(a, Amendment{From: a.From}) {
+		return v.startEarlier(a.From)
 	}
 	if a.Version < 0 || a.Version > newestInvitation {
 		return nil, fmt.Errorf("--format must be 1 or 2, got %d", a.Version)
@@ -96,11 +101,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if err := cmp.Or(v.adaptTemplate(sections, a, from), v.checkCodesVersion(sections, a)); err != nil {
 		return nil, err
 	}
-	sections = slices.DeleteFunc(sections, func(s txtar.File) bool {
-		differs := func(month string) bool { return !bytes.Equal(s.Data, v.terms(max(month, from))[s.Name].data) }
-		return (v.text != nil && !slices.ContainsFunc(v.months, differs)) ||
-			(s.Name == earlierSection && bytes.Contains(text, s.Data))
-	})
+	sections = v.withoutUnchanged(sections, from)
 	if v.text != nil && a.Version > v.terms(from).version() {
 		sections = append(sections, txtar.File{Name: version2Section})
 	}
@@ -114,6 +115,26 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 		logSection: "--log",
 	}
 	return parseInvitation("the invitation", text, sources)
+}
+
+// withoutUnchanged returns sections without those that v already has in all of its months starting
+// at from.
+func (v *Invitation) withoutUnchanged(sections []txtar.File, from string) []txtar.File {
+	if v.text == nil {
+		return sections
+	}
+	isNew := func(s txtar.File) bool {
+		differs := func(month string) bool { return !bytes.Equal(s.Data, v.terms(max(month, from))[s.Name].data) }
+		return slices.ContainsFunc(v.months, differs) && !(s.Name == earlierSection && bytes.Contains(v.text, s.Data))
+	}
+	changes := func(name string) bool {
+		return slices.ContainsFunc(sections, func(s txtar.File) bool { return s.Name == name && isNew(s) })
+	}
+	// A consortium and a template make earlier months valid, which have no codes or log to inherit.
+	addsMonths := from < v.months[0] && changes(consortiumSection) && changes(sessionSection)
+	return slices.DeleteFunc(slices.Clone(sections), func(s txtar.File) bool {
+		return !isNew(s) && !(addsMonths && (s.Name == codesSection || s.Name == logSection))
+	})
 }
 
 // sections converts the amendment to archive sections, whose contents are parsed later. The
@@ -284,8 +305,8 @@ func (v *Invitation) checkExtends(earlier *Invitation) error {
 	case !continues && bytes.HasPrefix(earlier.text, v.text):
 		return errors.New("this invitation is older than the accepted one: ask the operator for the latest")
 	case !continues || (len(rest) > 0 && !beginsEdition):
-		return errors.New("this invitation is not based on the accepted one: " +
-			"the operator must join with a copy of the accepted one, then run riskprop invite again")
+		return errors.New("this invitation is not based on the accepted one: the operator must replace its " +
+			"accepted-invitation.txt with a member's copy, then repeat its changes with riskprop invite")
 	}
 	return nil
 }
