@@ -80,8 +80,13 @@ func (c *Client) Member() (*party.Identity, error) {
 		return nil, fmt.Errorf("%s is not a member of the consortium in %s (%v)",
 			c.Identity.Name, c.Config.Consortium, c.roster().Names())
 	case c.roster().Member(known) != id.Public():
-		return nil, fmt.Errorf("the keys that %s lists for %s do not match %s: one of the two files is out of date",
-			c.Config.Consortium, c.Identity.Name, c.Config.Identity)
+		remedy := "one of the two files is out of date"
+		if c.Config.Invitation != nil {
+			remedy += "; if the identity is right, have the operator run riskprop invite --from MONTH with its " +
+				"public file, where MONTH is the month to run, and then join again"
+		}
+		return nil, fmt.Errorf("the keys that %s lists for %s do not match %s: %s",
+			c.Config.Consortium, c.Identity.Name, c.Config.Identity, remedy)
 	}
 	return id, nil
 }
