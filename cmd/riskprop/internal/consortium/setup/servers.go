@@ -91,8 +91,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	for _, f := range list {
 		if path := filepath.Join(string(c.Out), f.Path); disk.CheckNew(path) != nil {
-			return fmt.Errorf("%s already exists: to update only the parties and their keys, "+
-				"replace the server and certificate flags with --accounts conf", path)
+			return c.errExists(path)
 		}
 	}
 	if err := disk.CreateAll(string(c.Out), list); err != nil {
@@ -126,6 +125,19 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		}
 	}
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": paths, "servers": addresses})
+}
+
+// errExists returns the error for an output file that exists. It says how to update the servers
+// without moving their stores or replacing their certificates.
+func (c *ServerOptions) errExists(path string) error {
+	home := "--home " + human.ShellWord(c.home())
+	if c.Home == "" && !c.DevCA { // --home changes the meaning of a relative path
+		home += " and absolute certificate paths"
+	}
+	return fmt.Errorf("%s already exists: to update only the parties and their keys, "+
+		"replace the server and certificate flags with --accounts conf\n"+
+		"To change a setting such as --max-store and keep the store, run this command with a new --out, with %s. "+
+		"Then copy only the new nats-*.conf over the old ones, and restart all servers together", path, home)
 }
 
 // sayNext prints any CA file, WebSocket addresses and monitoring address for the parties to
