@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
+	"riskprop/party/month"
 	"riskprop/schema"
 )
 
@@ -27,7 +29,7 @@ import (
 type RetireOptions struct {
 	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or the operator, already switched to a newer log."`
 	Log    string `arg:"" help:"Name of the log to retire."`
-	Force  bool   `help:"Delete the log even if its heads cannot be saved, or members wrote to it after they consented. All consents are still needed."`
+	Force  bool   `help:"Delete the log even if a repeat has yet to finish on it, its heads cannot be saved, or members wrote to it after they consented. All consents are still needed."`
 	ui.Format
 }
 
@@ -70,6 +72,13 @@ func (s *commandState) consent(ctx context.Context, old string) error {
 	defer id.Wipe()
 	if id.Role != config.Member {
 		return fmt.Errorf("%s is not a member: only members consent to the deletion of a log", p.Name)
+	}
+	if p.Invitation != nil {
+		logs := p.Invitation.Logs(time.Now().AddDate(1, 0, 0)) // include the next logs of a series
+		if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == old }) {
+			s.Warn("no edition of the invitation names the log %s: if the name is misspelt, "+
+				"run this command again with the right one", old)
+		}
 	}
 	session, note := consentTo(old)
 	// Use a plain text note, which every version of riskprop can read.
@@ -138,6 +147,13 @@ func (s *commandState) deleteLog(ctx context.Context, old string, force bool) er
 			"each with riskprop log retire %s and a configuration that names the log %s",
 			strings.Join(missing, ", "), old, s.log.Name)
 	}
+	if err := s.checkNoOpenRepeat(ctx, old); err != nil {
+		if !force {
+			return fmt.Errorf("nothing was deleted: %w: let it run and export its session first, "+
+				"or give it up; then add --force", err)
+		}
+		s.Warn("%v", err)
+	}
 	if len(active) > 0 && !force {
 		return fmt.Errorf(
 			"nothing was deleted: %s wrote to the log %s after consenting: export those sessions, then add --force",
@@ -162,6 +178,38 @@ func (s *commandState) deleteLog(ctx context.Context, old string, force bool) er
 	}
 	s.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.",
 		old, human.Size(size), s.log.Name)
+	return nil
+}
+
+// checkNoOpenRepeat returns an error if the invitation repeats a month on the named log, unless
+// that run has ended or its deadline has passed.
+func (s *commandState) checkNoOpenRepeat(ctx context.Context, name string) error {
+	v := s.party.Invitation
+	if retired, _ := s.party.HasHeads(name); v == nil || retired { // an interrupted deletion may resume
+		return nil
+	}
+	now := time.Now()
+	for _, repeated := range v.Repeated() {
+		terms, err := v.Terms(repeated)
+		if err != nil {
+			return err
+		}
+		deadline := terms.Session.Deadline
+		if terms.Excerpt().Log != name || (!deadline.IsZero() && now.After(deadline)) {
+			continue
+		}
+		stored, err := s.handle.Logs(ctx)
+		if err != nil || stored[name].Streams == nil {
+			return err
+		}
+		fold := client.NewMonthReader(terms)
+		if stored[name].Err == nil && fold.Read(ctx, client.Reader(s.handle.Sibling(name))) == nil {
+			if phase := fold.View(now.Unix()).Phase; phase == month.PhaseDone || phase.NeedsRepeat() {
+				continue
+			}
+		}
+		return fmt.Errorf("the repeat of %s (%s) still needs the log %s", repeated, terms.Session.ID, name)
+	}
 	return nil
 }
 

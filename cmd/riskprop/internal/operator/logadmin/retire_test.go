@@ -3,6 +3,8 @@ package logadmin_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -10,6 +12,8 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/config"
+	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 )
 
 // "log retire" deletes a log only if its heads are saved, or with --force.
@@ -54,4 +58,67 @@ func TestRetireKeepsALogWithUnsavedHeads(t *testing.T) {
 	retire(cli.StatusFailed, incomplete)
 	p.write(operator.HeadsFile(incomplete), string(heads))
 	retire(cli.StatusOK, incomplete)
+}
+
+// "log retire" needs --force only while a repeat can still run on the log.
+func TestRetireKeepsTheLogOfAnOpenRepeat(t *testing.T) {
+	t.Parallel()
+	for _, outcome := range []string{"forced", "finished", "expired", "undone", "moved"} {
+		t.Run(outcome, func(t *testing.T) {
+			if outcome != "forced" {
+				long.Gate(t)
+			}
+			t.Parallel()
+			p := newMonthlyLogs(t)
+			p.amend(config.Amendment{Repeat: p.month})
+			if outcome == "finished" { // before the consents, which do not cover later records
+				p.announceDone("alice", "bob", "charlie")
+			}
+			for _, name := range []string{"alice", "bob", "charlie"} {
+				p.mustRun("log", "retire", p.log, "--config="+name+".yaml")
+			}
+			retire := []string{"log", "retire", p.log, "--config=oscar.yaml"}
+			if outcome != "finished" {
+				got := p.run(retire...)
+				advises := strings.Contains(got.Stderr, p.month+"-2") && strings.Contains(got.Stderr, "--force")
+				if got.Status != cli.StatusFailed || !advises || p.stored()[p.log].Streams == nil {
+					t.Fatalf("%+v", got)
+				}
+			}
+
+			template := "version: 4\nkind: propagate\ncovers: MONTH\nmethod: neighbourhood\nsession: run-MONTH"
+			switch outcome {
+			case "forced":
+				retire = append(retire, "--force")
+			case "expired":
+				p.write("template.yaml", template+"-2\nmax_runs: 2\ndeadline: 1d after MONTH\n")
+				p.amend(config.Amendment{From: p.month, Session: p.path("template.yaml")})
+				if !slices.Contains(p.invitation.Repeated(), p.month) {
+					t.Fatal("the month is no longer repeated")
+				}
+			case "undone":
+				p.write("template.yaml", template+"\n")
+				p.amend(config.Amendment{From: p.month, Session: p.path("template.yaml")})
+			case "moved":
+				operator, _ := p.loadParty("oscar")
+				p.amend(config.Amendment{From: p.month, Log: operator.Log})
+			}
+			p.mustRun(retire...)
+			if p.stored()[p.log].Streams != nil {
+				t.Error("the log was not deleted")
+			}
+		})
+	}
+}
+
+func TestConsentToAnUnknownLog(t *testing.T) {
+	t.Parallel()
+	p := newMonthlyLogs(t)
+	next := "RISK-" + dates.AddMonths(p.month, 3)
+	for log, want := range map[string]bool{"RIKS-" + p.month: true, p.log: false, "RISK": false, next: false} {
+		got := p.run("log", "retire", log, "--config=alice.yaml")
+		if got.Status != cli.StatusOK || strings.Contains(got.Stderr, "warning: no edition") != want {
+			t.Errorf("%s: %+v", log, got)
+		}
+	}
 }
