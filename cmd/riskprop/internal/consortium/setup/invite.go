@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
@@ -24,7 +23,7 @@ type InviteOptions struct {
 	CA       string   `name:"ca" placeholder:"FILE" help:"The servers' CA, or none (the initial setting) for a public CA."`
 	Log      string   `placeholder:"NAME" help:"Log name, starting at --from (initially RISK). RISK-YEAR or RISK-MONTH gives one log per period."`
 	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
-	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current month). A new invitation covers all months, or starts last month if it has a log per period."`
+	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current month). A new invitation covers all months, or starts last month if it has a log per period. Given alone, a month before the first one extends the invitation."`
 	Repeat   string   `placeholder:"2026-11" help:"Allow one more run of this month; any files given apply only to it."`
 	Version  int      `name:"format" placeholder:"N" help:"Invitation version (initially 2). For riskprop 0.3.0, use 1 and a template of version 3."`
 	Accounts string   `placeholder:"DIR" help:"Also update accounts.conf in this output folder of server-config."`
@@ -52,6 +51,12 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		a.Earlier = append(a.Earlier, earlier)
 	}
 	v, err := o.amend(p.Invitation, a)
+	if first := firstMonth(p.Invitation); err != nil && config.IsMonth(a.From) && a.From < first {
+		// The change alone may not be a complete set of terms for the earlier months. Apply it to
+		// the invitation's months; warnOfFrom explains how to add the others.
+		a.From = first
+		v, err = o.amend(p.Invitation, a)
+	}
 	if err != nil {
 		return err
 	}
@@ -79,8 +84,12 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if o.Session != "" || o.Version != 0 || u.Verbose() {
 		o.warnOfTemplate(u, v)
 	}
-	o.warnOfRepeat(u, p.Invitation)
-	o.sayIfExpired(u, v)
+	startsEarlier := firstMonth(v) < firstMonth(p.Invitation)
+	o.warnOfRepeat(&j)
+	if o.Session != "" || startsEarlier {
+		o.sayIfExpired(u, v)
+	}
+	o.warnOfFrom(&j, a)
 	o.sayUnchanged(u, p.Invitation, v)
 	partiesChanged := p.Invitation != nil && p.Invitation.Digest() != v.Digest() &&
 		(len(o.Files) == 1 || p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint())
@@ -115,7 +124,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		"fingerprint or this invitation fingerprint over another channel, "+
 		"such as by telephone:", j.report.Invitation, edition(v))
 	u.Answer("%s", v.Fingerprint())
-	if p.Invitation == nil || o.Repeat != "" {
+	if p.Invitation == nil || o.Repeat != "" || startsEarlier {
 		u.Note("next, run riskprop log create%s", j.configFlag())
 	}
 	if partiesChanged {
@@ -126,30 +135,6 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		u.Say("The parties have changed: %s and run riskprop log create%s.", admit, j.configFlag())
 	}
 	return u.Report(j.report)
-}
-
-// sayUnchanged tells the operator about settings that stay unchanged, where that may be a surprise.
-func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) {
-	switch {
-	case before == nil:
-	case o.Repeat != "":
-		if o.Session == "" {
-			u.Note("without --session, the repeat keeps the settings that its month had")
-		}
-	case before.Digest() == after.Digest():
-		if o.Session+o.Codes+o.Accounts == "" && o.Files == nil {
-			u.Note("to apply an edited file, name it with --session or --codes")
-		}
-	case o.From == "" && (o.Session+o.Codes != "" || len(o.Files) > 1):
-		last, err := after.Terms("last")
-		if err != nil || last.Consortium == nil {
-			return
-		}
-		if deadline := last.Session.Deadline; deadline.IsZero() || time.Now().Before(deadline) {
-			u.Note("%s keeps its terms: to change them too, run this same command with --from %[1]s, "+
-				"or with --repeat %[1]s if it has run", last.Month)
-		}
-	}
 }
 
 // amend returns the accepted invitation updated with the amendment and with the public files in
@@ -166,7 +151,10 @@ func (o InviteOptions) amend(accepted *config.Invitation, a config.Amendment) (v
 	default:
 		var public config.Public
 		if public, err = config.Load(o.Files[0], config.ParsePublic); err == nil {
-			v, err = v.WithKeys(public, o.From)
+			v, err = v.WithKeys(public, a.From)
+		}
+		if a.From != "" {
+			a.From = max(a.From, firstMonth(accepted)) // replacing keys must not add months
 		}
 	}
 	if err != nil {

@@ -50,17 +50,32 @@ func mainTerms(v *config.Invitation) (terms []mainTerm) {
 	return terms
 }
 
-// releaseTerms describes the fraction of each bank's accounts that can get joint scores. It returns
-// one entry for each range of months with the same description.
-func releaseTerms(v *config.Invitation) (terms []mainTerm) {
-	starts := []string{v.Thresholds()[0].From} // first month of each edition; "" means no lower bound
+// firstMonth returns the first month that v covers. It returns "" if v has no lower bound or is
+// nil.
+func firstMonth(v *config.Invitation) string {
+	if v == nil {
+		return ""
+	}
+	return v.Thresholds()[0].From
+}
+
+// editionStarts returns the distinct first months of v's editions, sorted. An edition without a
+// lower bound starts at "".
+func editionStarts(v *config.Invitation) []string {
+	starts := []string{firstMonth(v)}
 	for _, section := range txtar.Parse(v.Marshal()).Files {
 		if month := strings.TrimPrefix(section.Name, "from "); config.IsMonth(month) {
 			starts = append(starts, month)
 		}
 	}
 	slices.Sort(starts)
-	starts = slices.Compact(starts)
+	return slices.Compact(starts)
+}
+
+// releaseTerms describes the fraction of each bank's accounts that can get joint scores. It returns
+// one entry for each range of months with the same description.
+func releaseTerms(v *config.Invitation) (terms []mainTerm) {
+	starts := editionStarts(v)
 	for i, from := range starts {
 		span := config.Months{From: from}
 		month := max(from, dates.Month(time.Now())) // use the month in span that is closest to today
@@ -180,26 +195,35 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 
 // warnOfRepeat warns if --repeat looks like a mistake. It cannot be certain, since only the log
 // shows whether a month has run.
-func (o InviteOptions) warnOfRepeat(u *ui.UI, before *config.Invitation) {
+func (o InviteOptions) warnOfRepeat(j *joiner) {
 	if o.Repeat == "" {
 		return
 	}
+	before := j.party.Invitation
 	t, _ := before.Terms(o.Repeat) // Amend has checked the month
 	switch {
 	case t.Month == dates.Month(time.Now()):
-		u.Warn("%s is not over, so it has probably not run: if you meant another month, undo this repeat with "+
-			"riskprop invite --session TEMPLATE --from %[1]s", t.Month)
+		files := "" // the undoing edition must replace every file that the repeat replaces
+		if o.Codes != "" {
+			files += " --codes CODES"
+		}
+		if o.Files != nil {
+			files += " PUBLIC-FILES (the public files of all parties)"
+		}
+		j.Warn("%s is not over, so it has probably not run: if you meant another month, undo this repeat with "+
+			"riskprop invite%s --session TEMPLATE --from %[1]s%[3]s, using the files from before the repeat",
+			t.Month, j.configFlag(), files)
 	case slices.Contains(before.Repeated(), t.Month):
-		u.Warn("%s was already repeated as %s: if that session has not run, this repeat takes its place, "+
+		j.Warn("%s was already repeated as %s: if that session has not run, this repeat takes its place, "+
 			"and every party must join again", t.Month, t.Session.ID)
 	}
 }
 
-// sayIfExpired tells the operator if the template given with --session sets a deadline that has
-// already passed. It checks the --from month, or by default the previous month.
+// sayIfExpired tells the operator if the template sets a deadline that has already passed. It
+// checks the --from month, or by default the previous month.
 func (o InviteOptions) sayIfExpired(u *ui.UI, v *config.Invitation) {
 	t, err := v.Terms(cmp.Or(o.From, dates.LastMonth(time.Now())))
-	if err != nil || t.Consortium == nil || o.Session == "" || o.Repeat != "" {
+	if err != nil || t.Consortium == nil || o.Repeat != "" {
 		return
 	}
 	if deadline := t.Session.Deadline; !deadline.IsZero() && time.Now().After(deadline) {

@@ -1,0 +1,321 @@
+package setup_test
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/dates"
+)
+
+// The public files of a consortium without and with dave.
+const (
+	threeBanks = " op/op.pub.yaml a/a.pub.yaml b/b.pub.yaml c/c.pub.yaml"
+	fourBanks  = threeBanks + " dave/dave.pub.yaml"
+)
+
+// workspace is a working directory with the folders of an operator and four banks. It has no
+// server.
+type workspace struct{ *testing.T }
+
+func newWorkspace(t *testing.T) workspace {
+	t.Chdir(t.TempDir())
+	w := workspace{t}
+	const template = "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
+	const codes = "version: 1\nbanks:\n  AAAANL2A: a\n  BBBBNL2A: b\n  CCCCNL2A: c\n"
+	w.write("run.yaml", template)
+	w.write("edited.yaml", template+"min_amount: 7\n")
+	w.write("three.yaml", codes)
+	w.write("four.yaml", codes+"  DAVENL2A: dave\n")
+	w.run(cli.StatusOK, "init op --role operator")
+	for _, bank := range []string{"a", "b", "c", "dave"} {
+		w.run(cli.StatusOK, "init "+bank)
+	}
+	return w
+}
+
+// month returns the month that is n months after the current one.
+func month(n int) string { return dates.AddMonths(dates.Month(time.Now()), n) }
+
+func (w workspace) write(file, text string) {
+	w.Helper()
+	clitest.Check(w, os.WriteFile(file, []byte(text), 0o600))
+}
+
+func (w workspace) read(file string) string {
+	w.Helper()
+	data, err := os.ReadFile(file)
+	clitest.Check(w, err)
+	return string(data)
+}
+
+// run runs a command line, checks its exit status, and returns its standard error.
+func (w workspace) run(status int, line string) string {
+	w.Helper()
+	got := clitest.Run(w, strings.Fields(line)...)
+	if got.Status != status {
+		w.Fatalf("%s: want status %d, got %+v", line, status, got)
+	}
+	return got.Stderr
+}
+
+func (w workspace) invite(args string) string {
+	w.Helper()
+	return w.run(cli.StatusOK, "invite -c op "+args)
+}
+
+// start writes the first invitation, for all four banks.
+func (w workspace) start(args string) {
+	w.Helper()
+	w.invite("--server tls://127.0.0.1:1 --session run.yaml --codes four.yaml " + args + fourBanks)
+}
+
+func (w workspace) accepted(party string) *config.Invitation {
+	w.Helper()
+	v, err := config.Load(party+"/accepted-invitation.txt", config.ParseInvitation)
+	clitest.Check(w, err)
+	return v
+}
+
+func (w workspace) join(status int, party string) string {
+	w.Helper()
+	return w.run(status, "join op/invitation.txt -c "+party+" --fingerprint "+w.accepted("op").Fingerprint())
+}
+
+// terms makes party join, and returns the terms that it then has for month.
+func (w workspace) terms(party, month string) config.Terms {
+	w.Helper()
+	w.join(cli.StatusOK, party)
+	terms, err := w.accepted(party).Terms(month)
+	clitest.Check(w, err)
+	return terms
+}
+
+func (w workspace) wantMember(bank, month string, want bool) {
+	w.Helper()
+	c := w.terms(bank, month).Consortium
+	if got := c != nil && slices.Contains(c.Roster().Names(), bank); got != want {
+		w.Fatalf("%s is a member in %s: got %v, want %v", bank, month, got, want)
+	}
+}
+
+// find returns the text of pattern's only group in message.
+func (w workspace) find(message, pattern string) string {
+	w.Helper()
+	found := regexp.MustCompile(pattern).FindStringSubmatch(message)
+	if found == nil {
+		w.Fatalf("want %q in\n%s", pattern, message)
+	}
+	return found[1]
+}
+
+func TestFromBeforeTheFirstMonth(t *testing.T) {
+	for name, args := range map[string]string{
+		"same files":      "--session run.yaml --codes four.yaml --log RISK-MONTH" + fourBanks,
+		"edited template": "--session edited.yaml --codes four.yaml --log RISK-MONTH" + fourBanks,
+		"one public file": "a/a.pub.yaml",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t)
+			w.start("--log RISK-MONTH --from " + month(0))
+			stderr := w.invite("--from " + month(-2) + " " + args)
+			w.wantMember("a", month(-1), false)
+			w.run(cli.StatusOK, w.find(stderr, `warning: .*first month, `+month(0)+`.* riskprop (invite .*\d) `))
+			w.wantMember("a", month(-3), false)
+			got, first := w.terms("a", month(-2)), w.terms("a", month(0))
+			if got.Consortium == nil || got.Codes != first.Codes || got.Excerpt().Log != "RISK-"+month(-2) {
+				t.Errorf("the added month has the terms %+v", got)
+			}
+			if m, _ := got.Session.Propagation(); (m.MinAmount != 0) != (name == "edited template") {
+				t.Errorf("min_amount is %d", m.MinAmount)
+			}
+		})
+	}
+}
+
+// An earlier first month changes no other month, and inherits neither a repeat nor replaced keys.
+func TestEarlierFirstMonthKeepsLaterEditions(t *testing.T) {
+	w := newWorkspace(t)
+	w.start("--log RISK-MONTH --from " + month(-2))
+	w.invite("--repeat " + month(-2) + " --codes three.yaml" + threeBanks)
+	w.invite("--from " + month(2) + " --log NEXT --session edited.yaml --codes three.yaml" + threeBanks)
+	w.join(cli.StatusOK, "a")
+	w.run(cli.StatusOK, "init a --dir new --renew a/identity.yaml")
+	clitest.Check(t, os.Rename("new/identity.yaml", "a/identity.yaml"))
+	w.invite("new/a.pub.yaml")
+	w.join(cli.StatusOK, "a")
+	before := w.accepted("a")
+
+	if stderr := w.invite("--from " + month(-3)); strings.Contains(stderr, "warning: --from") {
+		t.Error(stderr)
+	}
+	for n := -2; n <= 3; n++ {
+		want, err := before.Terms(month(n))
+		if err != nil || w.terms("a", month(n)).Digest != want.Digest {
+			t.Errorf("the terms of %s have changed: %v", month(n), err)
+		}
+	}
+	w.wantMember("dave", month(-3), true)
+	if got := w.terms("a", month(-3)); got.MaxRuns != 1 || got.Session.ID != "run-"+month(-3) {
+		t.Errorf("the added month allows %d runs, as %s", got.MaxRuns, got.Session.ID)
+	}
+	if got := w.accepted("a").Repeated(); !slices.Equal(got, []string{month(-2)}) {
+		t.Errorf("repeated months: %v", got)
+	}
+}
+
+// New members and a new template make an earlier month complete. Its other settings must not be
+// dropped because the later months already have them.
+func TestEarlierMonthWithOtherTerms(t *testing.T) {
+	w := newWorkspace(t)
+	const settings = " --codes three.yaml --log RISK-MONTH"
+	w.invite("--server tls://127.0.0.1:1 --session run.yaml --from " + month(0) + settings + threeBanks)
+	w.invite("--session edited.yaml --from " + month(-1) + settings + fourBanks)
+	got := w.terms("a", month(-1))
+	if got.Codes != w.terms("a", month(0)).Codes || got.Excerpt().Log != "RISK-"+month(-1) {
+		t.Errorf("the added month has the terms %+v", got.Excerpt())
+	}
+}
+
+func TestPostponeAChange(t *testing.T) {
+	const remove, readmit = "--codes three.yaml" + threeBanks, "--codes four.yaml" + fourBanks
+	for name, x := range map[string]struct{ start, change, former string }{
+		"removal":                    {"", remove, readmit},
+		"removal in the first month": {"--from " + month(-1), remove, readmit},
+		"template":                   {"", "--session edited.yaml", "--session run.yaml"},
+		"log":                        {"", "--log NEXT", "--log RISK"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t)
+			w.start(x.start)
+			original := w.terms("dave", month(-1)).Digest
+			w.invite("--from " + month(-1) + " " + x.change)
+			w.invite("--from " + month(0) + " --format 2 --server tls://127.0.0.1:2") // an unrelated edition
+			changed := w.terms("dave", month(1)).Digest
+
+			later := "--from " + month(1) + " " + x.change
+			since := w.find(w.invite(later), `warning: .*postpone.* (--from `+month(-1)+`) `)
+			if stderr := w.invite(since+" "+x.former) + w.invite(later); strings.Contains(stderr, "warning: --from") {
+				t.Error(stderr)
+			}
+			if w.terms("dave", month(-1)).Digest != original || w.terms("dave", month(1)).Digest != changed {
+				t.Error("the change was not postponed")
+			}
+		})
+	}
+}
+
+func TestFromWithoutEffect(t *testing.T) {
+	w := newWorkspace(t)
+	w.start("")
+	from := "--from " + month(1)
+	for _, x := range []struct{ args, want string }{
+		{"", ""},
+		{"-q", ""},
+		{"--codes four.yaml", ""},
+		{from, "by itself"},
+		{from + " --codes four.yaml", "in every month"},
+		{from + " --server tls://127.0.0.1:2", "all months"},
+		{from + " --log NEXT", ""},
+		{from + " --log NEXT -q", "from " + month(1) + " on"},
+	} {
+		stderr := w.invite(x.args)
+		warns := strings.Contains(stderr, "warning: --from")
+		if warns != (x.want != "") || !strings.Contains(stderr, x.want) || strings.Contains(stderr, "postpone") {
+			t.Errorf("invite %s: want %q, got\n%s", x.args, x.want, stderr)
+		}
+	}
+}
+
+// Bank b has sent the public file of an identity that it then replaced.
+func TestCorrectAPublicFile(t *testing.T) {
+	for name, files := range map[string]string{"one file": "b/b.pub.yaml", "all files": fourBanks} {
+		for _, adviser := range []string{"invite", "party"} {
+			t.Run(name+", advised by "+adviser, func(t *testing.T) {
+				w := newWorkspace(t)
+				w.start("")
+				clitest.Check(t, os.RemoveAll("b"))
+				w.run(cli.StatusOK, "init b")
+				from := w.find(w.invite(files), `warning: .*keys of b.* (--from `+month(-1)+`)\n`)
+				w.join(cli.StatusOK, "b")
+				if adviser == "party" {
+					from = w.find(w.memberError("b", month(-1)), `riskprop invite (--from MONTH) `)
+					from = strings.Replace(from, "MONTH", month(-1), 1)
+				}
+				if stderr := w.invite(from + " " + files); strings.Contains(stderr, "keeps its terms") {
+					t.Error(stderr)
+				}
+				if got := w.memberError("b", month(-1)); got != "" {
+					t.Error(got)
+				}
+			})
+		}
+	}
+}
+
+// memberError makes bank join, and returns the error, if any, from checking its keys for month.
+func (w workspace) memberError(bank, month string) string {
+	w.Helper()
+	terms := w.terms(bank, month)
+	p, err := config.Load(bank+"/config.yaml", config.ParseParty)
+	clitest.Check(w, err)
+	c, err := client.Open(w.Context(), p, client.Hooks{})
+	clitest.Check(w, err)
+	c.Consortium = terms.Consortium
+	if _, err := c.Member(); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+func TestUndoARepeatWithoutABank(t *testing.T) {
+	w := newWorkspace(t)
+	w.start("")
+	original := w.terms("dave", month(0)).Digest
+	stderr := w.invite("--repeat " + month(0) + " --codes three.yaml" + threeBanks)
+	w.wantMember("dave", month(0), false)
+	files := strings.NewReplacer("TEMPLATE", "run.yaml", "CODES", "four.yaml", "PUBLIC-FILES", fourBanks)
+	w.run(cli.StatusOK, files.Replace(w.find(stderr, `undo this repeat with riskprop ([^(,]*)`)))
+	if w.terms("dave", month(0)).Digest != original {
+		t.Error("the month does not have its former terms")
+	}
+}
+
+// The operator is restored from a backup that is missing an edition, and invites again.
+func TestRepairAForkedInvitation(t *testing.T) {
+	w := newWorkspace(t)
+	w.start("")
+	backup := w.read("op/accepted-invitation.txt")
+	w.invite("--session edited.yaml")
+	w.join(cli.StatusOK, "a")
+	w.write("op/accepted-invitation.txt", backup)
+	w.invite("--log NEXT --from " + month(1))
+
+	file := w.find(w.join(cli.StatusFailed, "a"), `the operator must replace its (\S+) with a member's copy`)
+	w.write("op/"+file, w.read("a/"+file))
+	w.invite("--log NEXT --from " + month(1))
+	if got := w.terms("a", month(1)).Excerpt().Log; got != "NEXT" {
+		t.Errorf("the log is %s", got)
+	}
+}
+
+// A new limit changes no other line of the configuration, so the store and certificates stay.
+func TestChangeAServerSetting(t *testing.T) {
+	w := newWorkspace(t)
+	w.run(cli.StatusOK, "server-config --dev-ca --out nats"+fourBanks)
+	const change = "server-config --dev-ca --max-store 90GB" + fourBanks
+	home := w.find(w.run(cli.StatusFailed, change+" --out nats"), `a new --out, with (--home \S+)\. `)
+	w.run(cli.StatusOK, change+" --out new "+home)
+	limit := regexp.MustCompile(`\s*max_file_store: 90000000000`)
+	got := w.read("new/nats-1.conf")
+	if !limit.MatchString(got) || limit.ReplaceAllString(got, "") != w.read("nats/nats-1.conf") {
+		t.Errorf("the new configuration is\n%s", got)
+	}
+}

@@ -1,0 +1,104 @@
+package setup
+
+import (
+	"slices"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+	"riskprop/party/dates"
+	"riskprop/party/human"
+)
+
+// warnOfFrom warns if --from has no effect, and says how to get what the operator probably meant.
+// The amendment a is the one that produced j.invitation.
+func (o InviteOptions) warnOfFrom(j *joiner, a config.Amendment) {
+	before := j.party.Invitation
+	if o.From == "" || before == nil {
+		return
+	}
+	first := firstMonth(j.invitation)
+	setsTerms := o.Files != nil || o.Session+o.Codes+o.Log != "" || o.Version != 0
+	setsServers := o.Server != nil || o.CA != "" || o.SharedAccount != nil
+	switch {
+	case setsServers && !setsTerms:
+		j.Warn("--from %s has no effect, because the servers and the CA apply to all months: "+
+			"have the parties join only when the change is to take effect", o.From)
+	case o.From < first:
+		j.Warn("--from %s adds no month before the invitation's first month, %s: to start earlier, run "+
+			"riskprop invite%s --from %[1]s with nothing else", o.From, first, j.configFlag())
+	case before.Digest() != j.invitation.Digest():
+	case !setsTerms:
+		j.Warn("--from %s has no effect by itself: add the public files, --session, --codes or --log "+
+			"that are to apply from that month on", o.From)
+	default:
+		since := config.Months{From: o.appliesSince(before, a)}
+		remedy := "to change them, give an edited file or another setting"
+		hadOtherTerms := first < since.From || len(before.History(since.From)) > 1
+		if hadOtherTerms && since.From < o.From {
+			remedy = "to postpone them, first invite with --from " + since.From + " and the former settings " +
+				"and files (for a change of members or keys, the public files of all parties, and any --codes " +
+				"and --session), then run this command again"
+		}
+		j.Warn("--from %s has no effect, because these terms already apply %s: %s", o.From, since.Phrase(), remedy)
+	}
+}
+
+// appliesSince returns the earliest month from which the amendment would leave v unchanged, or ""
+// if there is no lower bound. The amendment must leave v unchanged from a.From on.
+func (o InviteOptions) appliesSince(v *config.Invitation, a config.Amendment) string {
+	since := a.From
+	for _, start := range slices.Backward(editionStarts(v)) {
+		if start >= since {
+			continue
+		}
+		a.From = dates.AddMonths(since, -1) // has the same terms as every month back to start
+		if amended, err := o.amend(v, a); err != nil || amended.Digest() != v.Digest() {
+			break
+		}
+		since = start
+	}
+	return since
+}
+
+// sayUnchanged tells the operator about settings that stay unchanged, where that may be a surprise.
+func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) {
+	if before == nil {
+		return
+	}
+	unchanged := before.Digest() == after.Digest()
+	last, err := after.Terms("last")
+	isOpen := err == nil && last.Consortium != nil &&
+		(last.Session.Deadline.IsZero() || time.Now().Before(last.Session.Deadline))
+	var outdated []string
+	if isOpen && o.Files != nil && (o.From == "" || unchanged) {
+		outdated = withFormerKeys(last.Consortium, after.Consortium())
+	}
+	switch {
+	case o.Repeat != "":
+		if o.Session == "" {
+			u.Note("without --session, the repeat keeps the settings that its month had")
+		}
+	case outdated != nil:
+		u.Warn("%s keeps its terms, with the former keys of %s: unless its session has begun, "+
+			"run this same command with --from %[1]s", last.Month, human.List(outdated))
+	case unchanged:
+		if o.Session+o.Codes+o.Accounts+o.From == "" && o.Files == nil {
+			u.Note("to apply an edited file, name it with --session or --codes")
+		}
+	case isOpen && o.From == "" && (o.Session+o.Codes != "" || len(o.Files) > 1):
+		u.Note("%s keeps its terms: to change them too, run this same command with --from %[1]s, "+
+			"or with --repeat %[1]s if it has run", last.Month)
+	}
+}
+
+// withFormerKeys returns the members of c that have other signing or sealing keys in latest. A new
+// login does not count, since the servers admit the latest login for every month.
+func withFormerKeys(c, latest *config.Consortium) (names []string) {
+	for _, p := range c.Members {
+		if q, found := latest.Find(p.Name); found && (p.Sign != q.Sign || p.Seal != q.Seal) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
