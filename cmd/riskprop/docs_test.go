@@ -338,12 +338,12 @@ func prose(t *testing.T, page string) string {
 	return regexp.MustCompile("(?ms)^```.*?^```$").ReplaceAllString(readPage(t, page), "")
 }
 
-// anchors returns the anchors that GitHub generates for the headings in text.
+// anchors returns the explicit anchors in text, and those that GitHub generates for its headings.
 func anchors(text string) []string {
 	headings := captures(`(?m)^#+ (.*)`, text)
 	punctuation := regexp.MustCompile(`[^\pL\pN _-]`)
 	for i, heading := range headings {
 		headings[i] = strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 	}
-	return headings
+	return append(headings, captures(`<a id="([^"]+)">`, text)...)
 }
