@@ -17,7 +17,23 @@ func checkPrivate(info os.FileInfo) error {
 	if known && info.Mode().Type() == fs.ModeNamedPipe && owner.Dev == 0 {
 		return nil
 	}
-	return checkMode(info.Mode().Perm(), known && owner.Uid == 0 && os.Geteuid() != 0)
+	mode, ownedByRoot, isRoot := info.Mode().Perm(), known && owner.Uid == 0, os.Geteuid() == 0
+	err := checkMode(mode, ownedByRoot && !isRoot)
+	if err == nil || !ownedByRoot || (isRoot && owner.Gid == 0) {
+		return err
+	}
+	// A service reads this file through its group, so mode 0600 would lock it out.
+	if isRoot && checkMode(mode, true) == nil {
+		return fmt.Errorf("mode %04o shares this secret with the group %d, which is allowed only for a service: "+
+			"run riskprop as the service's user, not as root", mode, owner.Gid)
+	}
+	group := int(owner.Gid)
+	if !isRoot {
+		group = os.Getegid()
+	}
+	return fmt.Errorf("mode %04o gives other users access to this secret: as root, chgrp %d and chmod 640 the file "+
+		"(for a Kubernetes secret, set defaultMode: 0440), and replace the secret if somebody may have read it",
+		mode, group)
 }
 
 // checkMode returns an error if mode gives other users access. Group read access is allowed if
