@@ -118,10 +118,12 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		u.Warn("%s is read as a decimal fraction: write thousands without a separator", flag)
 	}
 	warnOfIgnoredFlags(u, command, &line)
+	logger := ui.NewLogger(u.Logs(), line.Verbose)
+	warnOfRoot(u, logger, command, &line)
 	command.BindTo(ctx, (*context.Context)(nil))
 	deletes := line.Forget.Yes
 	incremental := deletes || command.Selected().Name == "monthly"
-	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
+	if err := command.Run(u, logger); err != nil {
 		// A reader such as head(1) may close the pipe early. Suppress the resulting error message
 		// if the command's result is its printed output and the command deletes no data.
 		if deletes || !outputIsAnswer || !stoppedByReader(ctx, err) {
