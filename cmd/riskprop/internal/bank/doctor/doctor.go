@@ -4,6 +4,7 @@
 //
 //   - doctor.go runs the checks and writes their findings.
 //   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
+//   - access.go checks that the owner of the party's folder can read the files in it.
 //   - consortium.go reports the fingerprint, the thresholds, and months with mismatched keys.
 //   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
@@ -29,6 +30,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/owner"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -90,6 +92,7 @@ type checker struct {
 
 	// Each of these fields is zero until a check has loaded it successfully.
 	party       *config.Party
+	owner       *owner.Owner // owner of the party's folders, unless that is root
 	consortium  *config.Consortium
 	roster      *schema.Roster
 	id          *config.Identity // party's identity; nil unless the consortium lists its keys
@@ -120,7 +123,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 // checkAll runs every check whose prerequisites are met.
 func (c *checker) checkAll(ctx context.Context) {
 	c.checkClock()
-	if !c.checkConfiguration() {
+	configured := c.checkConfiguration()
+	c.checkAccess() // even without a configuration, which may be one of the unreadable files
+	if !configured {
 		return
 	}
 	c.checkConsortium()

@@ -41,8 +41,8 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		passphrase, err := c.party.Passphrase.Read(ctx)
 		clear(passphrase)
 		if err != nil {
-			c.report("passphrase",
-				"the passphrase must be the first line of a file with mode 600, or of a command's output", err)
+			c.report("passphrase", "the passphrase must be the first line of a private file, or of a command's output"+
+				c.rerunAdvice(), err)
 			return
 		}
 		c.ok("passphrase", "read from %s", c.party.Passphrase)
@@ -50,8 +50,8 @@ func (c *checker) checkIdentity(ctx context.Context) {
 	id, err := c.ui.Hooks(zerolog.Nop()).ReadIdentity(ctx, c.party)
 	if err != nil {
 		c.report("identity", "check identity in the configuration, and passphrase_file if it is encrypted; "+
-			"the file must be owned by this user and unreadable to others; if the identity is lost, "+
-			"create a new one and a new consortium file", err)
+			"the file must be readable by the party's user, and by no others; if the identity is lost, "+
+			"create a new one and a new consortium file"+c.rerunAdvice(), err)
 		return
 	}
 	c.Role = id.Role
@@ -65,7 +65,7 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		return
 	}
 	if folder := filepath.Dir(c.party.Identity); writableByOthers(folder) {
-		c.warn("identity", "chmod 700 "+human.ShellWord(folder),
+		c.warn("identity", restrict(folder),
 			"other users of this machine can write to %s and could replace %s", folder, c.party.Identity)
 		return
 	}
@@ -337,7 +337,7 @@ func (c *checker) checkPrivate(check, folder string) {
 		c.ok(check, "%s is a folder; its access list is not checked", folder)
 		return
 	case info.Mode().Perm()&0o077 != 0:
-		c.warn(check, "chmod 700 "+human.ShellWord(folder),
+		c.warn(check, restrict(folder),
 			"other users of this machine have access to %s (mode %04o)", folder, info.Mode().Perm())
 		return
 	}

@@ -1,0 +1,148 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/owner"
+	"riskprop/party/human"
+)
+
+const (
+	maxEntries = 100_000 // entries examined below one path; a configuration may lie in a large home folder
+	maxNamed   = 20      // paths named in one finding
+)
+
+// groupMarker is the file that access.sh creates in a bank's folder. Only its existence matters.
+const groupMarker = ".riskprop-group-readable"
+
+// checkAccess warns of files that the owner of the party's folders cannot read. That user runs the
+// service, which may not need these files, so they are not a failure.
+func (c *checker) checkAccess() {
+	o := owner.Of(owner.Paths(c.config, c.party)...)
+	if o == nil || (os.Geteuid() != 0 && os.Geteuid() != o.UID) {
+		return
+	}
+	c.owner = o
+	var exports, passphrase string // both can lie outside the folders
+	if c.party != nil && c.party.Monthly != nil {
+		exports = realPath(c.party.Monthly.Exports)
+	}
+	if c.party != nil && o.Contains(realPath(c.config)) { // otherwise, systemd may pass a copy of root's file
+		passphrase = realPath(c.party.Passphrase.File)
+	}
+	var paths []string
+	if err := runAs(o, func() { paths = unreadable(append([]string{exports, passphrase}, o.Folders...)) }); err != nil {
+		c.unknown("access", "root cannot check which files the user %s can read: %v", o.Name, err)
+		return
+	}
+	byRemedy := make(map[string][]string)
+	for _, path := range paths {
+		if remedy := c.accessRemedy(path, exports, passphrase); remedy != "" {
+			byRemedy[remedy] = append(byRemedy[remedy], path)
+		}
+	}
+	for _, remedy := range slices.Sorted(maps.Keys(byRemedy)) {
+		names := byRemedy[remedy]
+		if more := len(names) - maxNamed; more > 0 {
+			names = append(names[:maxNamed], fmt.Sprintf("and %d more", more))
+		}
+		c.warn("access", remedy, "the user %s cannot read %s", o.Name, human.Uncut(strings.Join(names, ", ")))
+	}
+}
+
+// accessRemedy says how to make path readable without taking it away from a member of staff. It
+// returns "" if path may be readable after all. exports and passphrase are real paths, or empty.
+func (c *checker) accessRemedy(path, exports, passphrase string) string {
+	info, err := os.Lstat(path)
+	if err != nil {
+		return "let that user open the folders above it"
+	}
+	o := c.owner
+	uid, gid := owner.IDs(info)
+	shared, err := os.Stat(exports)
+	isSharedExport := err == nil && shared.Mode()&fs.ModeSetgid != 0 && strings.HasPrefix(path, exports+"/")
+	mayUseGroup := os.Geteuid() == 0 && o.Groups == nil && info.Mode()&0o040 != 0 // root cannot look up the groups
+	switch {
+	case mayUseGroup && (uid != 0 || isSharedExport):
+		return ""
+	case isSharedExport:
+		_, engineers := owner.IDs(shared)
+		return fmt.Sprintf("check that %s is in the group %d, and as root, run chgrp -R %[2]d %[3]s && "+
+			"chmod -R g+rwX %[3]s", o.Name, engineers, human.ShellWord(exports))
+	case uid == 0 && path == passphrase:
+		return fmt.Sprintf("as root, run chgrp %d %s && chmod 640 %[2]s", o.GID, human.ShellWord(path))
+	case uid == 0 && o.Contains(path):
+		return "as root, run " + o.Repair(gid)
+	}
+	return "if riskprop needs these files, ask their owner to let " + o.Name + " read them"
+}
+
+// unreadable returns the sorted paths of the files and folders at or below roots that the calling
+// thread may not read. It skips symbolic links, groupMarker and a file system's lost+found.
+func unreadable(roots []string) (paths []string) {
+	for _, root := range roots {
+		entries := 0
+		_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error { // never fails
+			if err == nil && entry.Type().IsRegular() {
+				var file *os.File
+				if file, err = os.Open(path); err == nil {
+					_ = file.Close() // read-only, so a close error loses no data
+				}
+			}
+			name := filepath.Base(path)
+			if errors.Is(err, fs.ErrPermission) && name != "lost+found" && name != groupMarker {
+				paths = append(paths, path)
+			}
+			if entries++; entries > maxEntries {
+				return fs.SkipAll
+			}
+			return nil
+		})
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// realPath makes path absolute and resolves its links. It returns "" if path is empty or missing.
+func realPath(path string) string {
+	if path == "" {
+		return ""
+	}
+	path, _ = filepath.Abs(path) // like EvalSymlinks, it returns "" after an error
+	path, _ = filepath.EvalSymlinks(path)
+	return path
+}
+
+// rerunAdvice returns a suffix for a remedy about a secret, if root checks another user's folder.
+// Which permissions a secret may have depends on the user who reads it.
+func (c *checker) rerunAdvice() string {
+	if c.owner == nil || os.Geteuid() != 0 {
+		return ""
+	}
+	return fmt.Sprintf("; before you change anything, run %s riskprop doctor --config %s",
+		c.owner.RunAs(), human.ShellWord(c.config))
+}
+
+// restrict returns a command that closes folder to other users, but not to the party's own user,
+// nor to investigators whom access.sh has given access.
+func restrict(folder string) string {
+	word := human.ShellWord(folder)
+	_, err := os.Lstat(filepath.Join(folder, groupMarker))
+	if err == nil || disk.GroupReadable(filepath.Dir(realPath(folder))) {
+		return "chmod 2750 " + word
+	}
+	// This user needs the group's access to root's folder, such as a volume on Kubernetes.
+	info, err := os.Stat(folder)
+	if err == nil && info.Mode()&0o002 == 0 && os.Geteuid() > 0 && owner.Of(folder) == nil {
+		return fmt.Sprintf("as root, run chown %d %s && chmod 700 %[2]s", os.Geteuid(), word)
+	}
+	return "chmod 700 " + word
+}
