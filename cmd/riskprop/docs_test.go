@@ -320,7 +320,7 @@ func TestReleasedLinksResolve(t *testing.T) {
 		"nats": {"leaf-nodes", "one-run-between-three-organisations", "several-consortia-in-one-account", "subjects",
 			"variables-and-contexts"},
 		"operations": {"expelling-a-bank", "restoring-a-bank"},
-		"retention":  {"ending-a-consortium"},
+		"retention":  {"a-head-that-cannot-be-copied", "ending-a-consortium"},
 		"trial":      {"one-run-between-three-organisations"},
 	} {
 		headings := anchors(prose(t, "docs/"+page+".md"))

@@ -25,8 +25,8 @@ import (
 type Amendment struct {
 	// From is the first month affected. It defaults to the current month, or to the invitation's
 	// first month if that is later. In a first edition, an empty From covers all months, unless Log
-	// ends in -YEAR or -MONTH. In that case From defaults to the previous month. If From is the only
-	// field set and precedes the invitation's first month, it becomes the first month.
+	// ends in -YEAR or -MONTH. In that case From defaults to the previous month. If From is the
+	// only field set and precedes the invitation's first month, it becomes the first month.
 	From       string
 	Consortium *Consortium
 	Earlier    []*Consortium // consortia that used the log before there was an invitation

@@ -16,7 +16,8 @@ func (v *Invitation) startEarlier(from string) (*Invitation, error) {
 	}
 	t := v.terms(model)
 	t[logSection] = v.terms(first)[logSection] // a repeat does not change the log
-	// Use the latest keys, since a party refuses an edition that assigns more months to former ones.
+	// Use the latest keys, since a party refuses an edition that assigns more months to former
+	// ones.
 	parties := t.consortium().parties()
 	for i, p := range parties {
 		if latest := v.latest(p.Name); latest.Role == p.Role {
