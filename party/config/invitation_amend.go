@@ -306,7 +306,8 @@ func (v *Invitation) checkExtends(earlier *Invitation) error {
 		return errors.New("this invitation is older than the accepted one: ask the operator for the latest")
 	case !continues || (len(rest) > 0 && !beginsEdition):
 		return errors.New("this invitation is not based on the accepted one: the operator must replace its " +
-			"accepted-invitation.txt with a member's copy, then repeat its changes with riskprop invite")
+			"accepted-invitation.txt with a member's copy, then repeat its changes with riskprop invite; " +
+			"if the other members can join, see docs/operations.md#restoring-the-operator")
 	}
 	return nil
 }

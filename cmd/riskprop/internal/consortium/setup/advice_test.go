@@ -171,6 +171,24 @@ func TestEarlierFirstMonthKeepsLaterEditions(t *testing.T) {
 	}
 }
 
+// The added months get the terms that the first month had before its repeats, not a later month's.
+func TestEarlierFirstMonthAfterARepeat(t *testing.T) {
+	w := newWorkspace(t)
+	w.invite("--server tls://127.0.0.1:1 --session run.yaml --from " + month(-2) + threeBanks)
+	codes := w.terms("a", month(-2)).Codes
+	w.invite("--from " + month(-1) + " --session edited.yaml --codes four.yaml" + fourBanks)
+	w.invite("--repeat " + month(-2) + " --codes three.yaml")
+	w.invite("--repeat " + month(-2))
+	w.invite("--from " + month(-3))
+
+	w.wantMember("dave", month(-3), false)
+	w.wantMember("dave", month(-1), true)
+	got := w.terms("a", month(-3))
+	if m, _ := got.Session.Propagation(); m.MinAmount != 0 || got.MaxRuns != 1 || got.Codes != codes {
+		t.Errorf("the added month has the terms %+v", got.Excerpt())
+	}
+}
+
 // New members and a new template make an earlier month complete. Its other settings must not be
 // dropped because the later months already have them.
 func TestEarlierMonthWithOtherTerms(t *testing.T) {
@@ -209,6 +227,35 @@ func TestPostponeAChange(t *testing.T) {
 				t.Error("the change was not postponed")
 			}
 		})
+	}
+}
+
+// Dave's removal restores the first month's members. Postponing it must not add him to that month.
+func TestPostponeARemovalThatUndidAnAddition(t *testing.T) {
+	const remove, admit = " --codes three.yaml" + threeBanks, " --codes four.yaml" + fourBanks
+	w := newWorkspace(t)
+	w.invite("--server tls://127.0.0.1:1 --session run.yaml --from " + month(-2) + remove)
+	w.invite("--repeat " + month(-2))
+	w.invite("--from " + month(-1) + admit)
+	w.invite("--from " + month(-1) + remove)
+
+	later := "--from " + month(0) + remove
+	w.invite(w.find(w.invite(later), `warning: .*postpone.* (--from \S+) `) + admit)
+	w.invite(later)
+	for n, want := range map[int]bool{-2: false, -1: true, 0: false} {
+		w.wantMember("dave", month(n), want)
+	}
+}
+
+// Dave was expelled by mistake, and invite --accounts does not restore a leaving bank's login.
+func TestReadmitALeavingBank(t *testing.T) {
+	w := newWorkspace(t)
+	w.start("")
+	w.invite("--from " + month(1) + " --codes three.yaml" + threeBanks)
+	w.run(cli.StatusOK, "server-config --accounts conf --out nats"+threeBanks)
+	w.run(cli.StatusOK, w.find(w.invite("--accounts nats"), `dave is not in .* run riskprop (.*)`))
+	if !strings.Contains(w.read("nats/accounts.conf"), "dave") {
+		t.Error("dave has no login")
 	}
 }
 
@@ -291,28 +338,37 @@ func TestUndoARepeatWithoutABank(t *testing.T) {
 // The operator is restored from a backup that is missing an edition, and invites again.
 func TestRepairAForkedInvitation(t *testing.T) {
 	w := newWorkspace(t)
-	w.start("")
+	w.invite("--server tls://127.0.0.1:1 --session run.yaml" + threeBanks)
+	change := "--log NEXT --from " + month(1) + fourBanks
 	backup := w.read("op/accepted-invitation.txt")
 	w.invite("--session edited.yaml")
 	w.join(cli.StatusOK, "a")
 	w.write("op/accepted-invitation.txt", backup)
-	w.invite("--log NEXT --from " + month(1))
+	w.invite(change)
+	w.join(cli.StatusOK, "dave") // a new bank cannot notice the fork
 
 	file := w.find(w.join(cli.StatusFailed, "a"), `the operator must replace its (\S+) with a member's copy`)
-	w.write("op/"+file, w.read("a/"+file))
-	w.invite("--log NEXT --from " + month(1))
-	if got := w.terms("a", month(1)).Excerpt().Log; got != "NEXT" {
-		t.Errorf("the log is %s", got)
+	agreed := w.read("a/" + file)
+	w.write("op/"+file, agreed)
+	w.invite(change)
+	w.find(w.join(cli.StatusFailed, "dave"), `docs/operations.md#(restoring-the-operator)`)
+	w.write("dave/"+file, agreed)
+	for _, bank := range []string{"a", "dave"} {
+		if got := w.terms(bank, month(1)).Excerpt().Log; got != "NEXT" {
+			t.Errorf("%s has the log %s", bank, got)
+		}
 	}
 }
 
 // A new limit changes no other line of the configuration, so the store and certificates stay.
 func TestChangeAServerSetting(t *testing.T) {
 	w := newWorkspace(t)
-	w.run(cli.StatusOK, "server-config --dev-ca --out nats"+fourBanks)
+	if stderr := w.run(cli.StatusOK, "server-config --dev-ca --out nats"+fourBanks); strings.Contains(stderr, "copy") {
+		t.Error(stderr)
+	}
 	const change = "server-config --dev-ca --max-store 90GB" + fourBanks
 	home := w.find(w.run(cli.StatusFailed, change+" --out nats"), `a new --out, with (--home \S+)\. `)
-	w.run(cli.StatusOK, change+" --out new "+home)
+	w.find(w.run(cli.StatusOK, change+" --out new "+home), `warning: .*(copy only the new nats-\*.conf)`)
 	limit := regexp.MustCompile(`\s*max_file_store: 90000000000`)
 	got := w.read("new/nats-1.conf")
 	if !limit.MatchString(got) || limit.ReplaceAllString(got, "") != w.read("nats/nats-1.conf") {

@@ -98,7 +98,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	var accounts string
 	if o.Accounts != "" {
-		if accounts, err = renderAccounts(u, p.Invitation, v, o.Accounts); err != nil {
+		if accounts, err = o.renderAccounts(u, p.Invitation, v); err != nil {
 			return err
 		}
 	}
@@ -106,7 +106,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		u.Say("This was a dry run: nothing was written.")
 		return u.Report(j.report)
 	}
-	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
+	j.report.Invitation = o.invitationFile()
 	if err := replaceFile(j.report.Invitation, v.Marshal()); err != nil {
 		return err
 	}
@@ -135,6 +135,11 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		u.Say("The parties have changed: %s and run riskprop log create%s.", admit, j.configFlag())
 	}
 	return u.Report(j.report)
+}
+
+// invitationFile returns the path of the copy of the invitation that is sent to the parties.
+func (o InviteOptions) invitationFile() string {
+	return filepath.Join(filepath.Dir(o.Config), "invitation.txt")
 }
 
 // amend returns the accepted invitation updated with the amendment and with the public files in

@@ -49,10 +49,11 @@ func userOf(p config.Public) serverconf.User {
 	return serverconf.User{Name: p.Name, NKey: p.NKey}
 }
 
-// renderAccounts returns the new contents of the accountsFile in dir. A departing bank that is
-// missing from the existing file is not added back, since it may have been expelled. The previous
-// invitation may be nil.
-func renderAccounts(u *ui.UI, previous, v *config.Invitation, dir string) (string, error) {
+// renderAccounts returns the new contents of the accountsFile in the folder o.Accounts. A departing
+// bank that is missing from the existing file is not added back, since it may have been expelled.
+// The previous invitation may be nil.
+func (o InviteOptions) renderAccounts(u *ui.UI, previous, v *config.Invitation) (string, error) {
+	dir := o.Accounts
 	consortium := v.Consortium()
 	consortium.Invitation = v
 	users, err := usersOf(consortium, dir)
@@ -69,8 +70,9 @@ func renderAccounts(u *ui.UI, previous, v *config.Invitation, dir string) (strin
 			continue
 		}
 		users.Members = slices.DeleteFunc(users.Members, func(other serverconf.User) bool { return other == user })
-		u.Warn("%s is not in %s, and was not added: to admit it, "+
-			"run riskprop server-config --accounts conf --consortium INVITATION", leaver.Name, accountsFile)
+		u.Warn("%s is not in %s, and was not added: to admit every leaving bank, "+
+			"run riskprop server-config --accounts conf --out %s --consortium %s",
+			leaver.Name, accountsFile, human.ShellWord(dir), human.ShellWord(o.invitationFile()))
 	}
 	if previous != nil && present != nil {
 		warnOfRestored(u, previous.Consortium(), consortium, present)

@@ -94,6 +94,8 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 			return c.errExists(path)
 		}
 	}
+	_, statErr := os.Stat(c.inHome(list[0].Path))
+	isUpdate := statErr == nil
 	if err := disk.CreateAll(string(c.Out), list); err != nil {
 		return err
 	}
@@ -118,6 +120,10 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		"these as --server and --ca:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
+	if isUpdate {
+		u.Warn("%s already has servers: to change their settings, skip the steps above, copy only the new "+
+			"nats-*.conf there, and restart all servers together", c.home())
+	}
 	if store := c.inHome("store-1"); c.Servers > 1 {
 		if _, err := os.Stat(store); err == nil {
 			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, "+

@@ -59,23 +59,21 @@ func firstMonth(v *config.Invitation) string {
 	return v.Thresholds()[0].From
 }
 
-// editionStarts returns the distinct first months of v's editions, sorted. An edition without a
-// lower bound starts at "".
-func editionStarts(v *config.Invitation) []string {
-	starts := []string{firstMonth(v)}
+// editionMonths returns the first month of each of v's editions, oldest edition first. An edition
+// without a lower bound starts at "".
+func editionMonths(v *config.Invitation) (months []string) {
 	for _, section := range txtar.Parse(v.Marshal()).Files {
-		if month := strings.TrimPrefix(section.Name, "from "); config.IsMonth(month) {
-			starts = append(starts, month)
+		if month, begins := strings.CutPrefix(section.Name, "from "); begins {
+			months = append(months, strings.TrimPrefix(month, "the start"))
 		}
 	}
-	slices.Sort(starts)
-	return slices.Compact(starts)
+	return months
 }
 
 // releaseTerms describes the fraction of each bank's accounts that can get joint scores. It returns
 // one entry for each range of months with the same description.
 func releaseTerms(v *config.Invitation) (terms []mainTerm) {
-	starts := editionStarts(v)
+	starts := slices.Compact(slices.Sorted(slices.Values(editionMonths(v))))
 	for i, from := range starts {
 		span := config.Months{From: from}
 		month := max(from, dates.Month(time.Now())) // use the month in span that is closest to today

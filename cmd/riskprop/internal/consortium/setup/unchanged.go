@@ -1,12 +1,10 @@
 package setup
 
 import (
-	"slices"
 	"time"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
-	"riskprop/party/dates"
 	"riskprop/party/human"
 )
 
@@ -32,11 +30,11 @@ func (o InviteOptions) warnOfFrom(j *joiner, a config.Amendment) {
 		j.Warn("--from %s has no effect by itself: add the public files, --session, --codes or --log "+
 			"that are to apply from that month on", o.From)
 	default:
-		since := config.Months{From: o.appliesSince(before, a)}
+		from, isChange := o.originOf(before, a)
+		since := config.Months{From: from}
 		remedy := "to change them, give an edited file or another setting"
-		hadOtherTerms := first < since.From || len(before.History(since.From)) > 1
-		if hadOtherTerms && since.From < o.From {
-			remedy = "to postpone them, first invite with --from " + since.From + " and the former settings " +
+		if isChange && from < o.From {
+			remedy = "to postpone them, first invite with --from " + from + " and the former settings " +
 				"and files (for a change of members or keys, the public files of all parties, and any --codes " +
 				"and --session), then run this command again"
 		}
@@ -44,21 +42,22 @@ func (o InviteOptions) warnOfFrom(j *joiner, a config.Amendment) {
 	}
 }
 
-// appliesSince returns the earliest month from which the amendment would leave v unchanged, or ""
-// if there is no lower bound. The amendment must leave v unchanged from a.From on.
-func (o InviteOptions) appliesSince(v *config.Invitation, a config.Amendment) string {
-	since := a.From
-	for _, start := range slices.Backward(editionStarts(v)) {
-		if start >= since {
-			continue
+// originOf returns the first month of the latest edition that made the amendment's change. The
+// boolean is false if the first edition already had these terms. The amendment must leave v
+// unchanged.
+func (o InviteOptions) originOf(v *config.Invitation, a config.Amendment) (from string, found bool) {
+	months := editionMonths(v)
+	inEffect := true // whether the amendment has no effect after edition i+1
+	for i := len(months) - 1; i > 0; i-- {
+		past := v.AsOf(i)
+		amended, err := o.amend(past, a)
+		wasInEffect := err == nil && amended.Digest() == past.Digest()
+		if inEffect && !wasInEffect && months[i] <= a.From {
+			return months[i], true
 		}
-		a.From = dates.AddMonths(since, -1) // has the same terms as every month back to start
-		if amended, err := o.amend(v, a); err != nil || amended.Digest() != v.Digest() {
-			break
-		}
-		since = start
+		inEffect = wasInEffect
 	}
-	return since
+	return firstMonth(v), false
 }
 
 // sayUnchanged tells the operator about settings that stay unchanged, where that may be a surprise.
