@@ -18,7 +18,8 @@ const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run r
 	"or start a new log"
 
 // RestoreSkipped is the remedy for logs in the state Skipped.
-const RestoreSkipped = "if a month ran on one of them, run riskprop log restore"
+const RestoreSkipped = "if a month ran on one of them, run riskprop log restore; " +
+	"if one is still to run, create its log as in docs/operations.md#past-months"
 
 // Describe returns the desired log configuration for c, including former members that still need
 // access.

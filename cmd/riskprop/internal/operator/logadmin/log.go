@@ -85,6 +85,7 @@ func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		if err != nil {
 			return err
 		}
+		s.warnOfSkipped(slices.DeleteFunc(slices.Clone(plan), func(log logspec.Log) bool { return log.Open == nil }))
 		logs, retired := s.live(plan)
 		return errors.Join(retired, s.each(ctx, inApplyOrder(logs), func(s *commandState, log logspec.Log) error {
 			return s.apply(ctx, log, true)

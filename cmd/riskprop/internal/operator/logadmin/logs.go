@@ -100,11 +100,9 @@ func (s *commandState) expected(ctx context.Context) ([]logspec.Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	var skipped []string
 	for _, log := range plan {
 		switch {
-		case log.State == logspec.Skipped:
-			skipped = append(skipped, log.Name)
+		case log.State == logspec.Skipped: // missing, and covered by warnOfSkipped
 		case log.State != logspec.Due || log.Stored != nil || !s.several():
 			continue
 		case log.Ahead:
@@ -112,11 +110,22 @@ func (s *commandState) expected(ctx context.Context) ([]logspec.Log, error) {
 		}
 		s.report.Missing = append(s.report.Missing, log.Name)
 	}
+	s.warnOfSkipped(plan)
+	logs, err := s.live(plan)
+	return slices.DeleteFunc(logs, func(log logspec.Log) bool { return log.Ahead && log.Stored == nil }), err
+}
+
+// warnOfSkipped warns about those of logs that were lost or never created.
+func (s *commandState) warnOfSkipped(logs []logspec.Log) {
+	var skipped []string
+	for _, log := range logs {
+		if log.State == logspec.Skipped {
+			skipped = append(skipped, log.Name)
+		}
+	}
 	if skipped != nil {
 		s.Warn("logs that are neither on the servers nor retired: %s: %s", human.List(skipped), logspec.RestoreSkipped)
 	}
-	logs, err := s.live(plan)
-	return slices.DeleteFunc(logs, func(log logspec.Log) bool { return log.Ahead && log.Stored == nil }), err
 }
 
 // inApplyOrder returns logs with finished ones first and new ones last, because new logs may need

@@ -348,3 +348,33 @@ func TestStatusOfManyLogs(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// A month that is added before one that has run gets no log automatically, since a lost log looks
+// the same.
+func TestCreateTheLogOfAnAddedMonth(t *testing.T) {
+	t.Parallel()
+	p := newMonthlyLogs(t)
+	p.announceDone("alice", "bob", "charlie")
+	const advice = "docs/operations.md#past-months"
+	if got := p.run("log", "create", "--config=oscar.yaml"); strings.Contains(got.Stderr, advice) {
+		t.Errorf("%+v", got)
+	}
+	month := dates.AddMonths(p.month, -1)
+	log := "RISK-" + month
+	p.amend(config.Amendment{From: month, Log: "RISK-MONTH"})
+	for _, command := range []string{"create", "check"} {
+		got := p.run("log", command, "--config=oscar.yaml")
+		if got.Status != cli.StatusOK || !strings.Contains(got.Stderr, log) || !strings.Contains(got.Stderr, advice) {
+			t.Errorf("log %s: %+v", command, got)
+		}
+	}
+
+	operator, err := os.ReadFile(p.path("oscar.yaml"))
+	p.must(err)
+	p.write("one.yaml", string(operator)+"\nlog: "+log+"\n")
+	p.mustRun("log", "create", "--config=one.yaml")
+	got := p.run("log", "create", "--config=oscar.yaml")
+	if p.stored()[log].Streams == nil || got.Status != cli.StatusOK || strings.Contains(got.Stderr, advice) {
+		t.Errorf("after creating %s: %+v", log, got)
+	}
+}

@@ -73,13 +73,7 @@ func (s *commandState) consent(ctx context.Context, old string) error {
 	if id.Role != config.Member {
 		return fmt.Errorf("%s is not a member: only members consent to the deletion of a log", p.Name)
 	}
-	if p.Invitation != nil {
-		logs := p.Invitation.Logs(time.Now().AddDate(1, 0, 0)) // include the next logs of a series
-		if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == old }) {
-			s.Warn("no edition of the invitation names the log %s: if the name is misspelt, "+
-				"run this command again with the right one", old)
-		}
-	}
+	s.warnIfUnnamed(old)
 	session, note := consentTo(old)
 	// Use a plain text note, which every version of riskprop can read.
 	slot, data, err := client.Note(id, s.consortium.Roster(), session, note.Text())
@@ -108,6 +102,18 @@ func (s *commandState) consent(ctx context.Context, old string) error {
 	}
 	s.Say("%s has consented: the operator can delete the log %s once all members have consented.", p.Name, old)
 	return nil
+}
+
+// warnIfUnnamed warns if the party has an invitation in which no edition names the log.
+func (s *commandState) warnIfUnnamed(name string) {
+	if s.party.Invitation == nil {
+		return
+	}
+	logs := s.party.Invitation.Logs(time.Now().AddDate(1, 0, 0)) // include the next logs of a series
+	if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == name }) {
+		s.Warn("no edition of the invitation names the log %s: if the name is misspelt, "+
+			"run this command again with the right one", name)
+	}
 }
 
 // deleteLog deletes the log named old if all members have consented.
@@ -143,14 +149,15 @@ func (s *commandState) deleteLog(ctx context.Context, old string, force bool) er
 		}
 	}
 	if len(missing) > 0 {
+		s.warnIfUnnamed(old)
 		return fmt.Errorf("nothing was deleted: %s must consent first, "+
 			"each with riskprop log retire %s and a configuration that names the log %s",
 			strings.Join(missing, ", "), old, s.log.Name)
 	}
 	if err := s.checkNoOpenRepeat(ctx, old); err != nil {
 		if !force {
-			return fmt.Errorf("nothing was deleted: %w: let it run and export its session first, "+
-				"or give it up; then add --force", err)
+			return fmt.Errorf("nothing was deleted: %w: let it finish and export its session, then add --force; "+
+				"to abandon the repeat, add --force now", err)
 		}
 		s.Warn("%v", err)
 	}

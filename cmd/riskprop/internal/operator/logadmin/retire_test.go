@@ -121,4 +121,8 @@ func TestConsentToAnUnknownLog(t *testing.T) {
 			t.Errorf("%s: %+v", log, got)
 		}
 	}
+	got := p.run("log", "retire", "RIKS-"+p.month, "--config=oscar.yaml")
+	if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "warning: no edition") {
+		t.Errorf("the operator: %+v", got)
+	}
 }
