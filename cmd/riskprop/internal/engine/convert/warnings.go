@@ -56,8 +56,8 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	out.warnOfPeriods(n, sums)
 	if n.exportedTwice() {
 		out.warn("two files list the same payments, possibly with other amounts: %s; they count twice, so "+
-			"move an outdated file out of the export, or map transactions.id if extracts overlap",
-			n.duplicates.copies.copied.first)
+			"move an outdated file out of the export, or map transactions.id if extracts overlap and a payment "+
+			"has the same id in each", n.duplicates.copies.copied.first)
 	}
 	out.warnOfRows(n.findings, n.duplicates, &n.journal.netter)
 	for _, l := range n.layouts {
