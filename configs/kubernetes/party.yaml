@@ -42,7 +42,7 @@ spec:
           securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: party
-              image: riskprop:0.8.0
+              image: riskprop:0.9.0
               args: [party, --config, /etc/riskprop/party.yaml, --session, /etc/riskprop/monthly.yaml@last, --json-logs, --metrics, "0.0.0.0:9101"]
               env: [{name: GOTRACEBACK, value: crash}]
               ports: [{name: metrics, containerPort: 9101}]
