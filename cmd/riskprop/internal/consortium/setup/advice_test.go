@@ -2,6 +2,7 @@ package setup_test
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -244,6 +245,49 @@ func TestPostponeARemovalThatUndidAnAddition(t *testing.T) {
 	w.invite(later)
 	for n, want := range map[int]bool{-2: false, -1: true, 0: false} {
 		w.wantMember("dave", month(n), want)
+	}
+}
+
+// The attempt to postpone changes only a later month, whose template it replaces.
+func TestPostponeBeforeALaterChange(t *testing.T) {
+	w := newWorkspace(t)
+	w.write("later.yaml", w.read("run.yaml")+"min_amount: 9\n")
+	w.start("")
+	original := w.terms("a", month(-1)).Digest
+	w.invite("--session edited.yaml --from " + month(-1))
+	w.invite("--session later.yaml --from " + month(2))
+	changed := w.terms("a", month(1)).Digest
+
+	later := "--session edited.yaml --from " + month(1)
+	w.invite("--session run.yaml " + w.find(w.invite(later), `warning: .*postpone.* (--from \S+) `))
+	if stderr := w.invite(later); strings.Contains(stderr, "warning: --from") {
+		t.Error(stderr)
+	}
+	if w.terms("a", month(-1)).Digest != original || w.terms("a", month(1)).Digest != changed {
+		t.Error("the change was not postponed")
+	}
+}
+
+func TestRepeatAMonthOfARetiredLog(t *testing.T) {
+	w := newWorkspace(t)
+	w.start("--log RISK-MONTH --from " + month(-2))
+	p, err := config.Load("op/config.yaml", config.ParseParty)
+	clitest.Check(t, err)
+	heads := p.HeadsFile("RISK-" + month(-2))
+	clitest.Check(t, os.MkdirAll(filepath.Dir(heads), 0o700))
+	w.write(heads, "")
+	next := w.terms("a", month(-1)).Digest
+
+	repeat := "--repeat " + month(-2)
+	stderr := w.run(cli.StatusFailed, "invite -c op "+repeat)
+	w.invite(w.find(stderr, `(--log NEW --from \S+),`))
+	w.invite(strings.Replace(w.find(stderr, `(--log FORMER --from \S+),`), "FORMER", "RISK-MONTH", 1))
+	w.invite(repeat)
+	if got := w.terms("a", month(-2)); got.Excerpt().Log != "NEW" || got.MaxRuns != 2 {
+		t.Errorf("the repeat has the terms %+v", got.Excerpt())
+	}
+	if w.terms("a", month(-1)).Digest != next {
+		t.Error("the next month has changed")
 	}
 }
 

@@ -241,8 +241,14 @@ func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation)
 	log := t.Excerpt().Log
 	retired, err := p.HasHeads(log)
 	if retired {
-		return fmt.Errorf("%s cannot run on the log %s, which was retired, as %s records: name another month or log",
-			t.Month, log, p.HeadsFile(log))
+		remedy := "name another month or log"
+		if o.Repeat != "" {
+			remedy = fmt.Sprintf("to repeat it on a new log, invite with --log NEW --from %s, then give the later "+
+				"months their logs back with --log FORMER --from %s, and then run this command again",
+				t.Month, dates.AddMonths(t.Month, 1))
+		}
+		return fmt.Errorf("%s cannot run on the log %s, which was retired, as %s records: %s",
+			t.Month, log, p.HeadsFile(log), remedy)
 	}
 	last := dates.LastMonth(time.Now())
 	before, _ := p.Invitation.Terms(last) // on error, Consortium is nil, which is checked below

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"time"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
@@ -25,39 +26,49 @@ func (o InviteOptions) warnOfFrom(j *joiner, a config.Amendment) {
 	case o.From < first:
 		j.Warn("--from %s adds no month before the invitation's first month, %s: to start earlier, run "+
 			"riskprop invite%s --from %[1]s with nothing else", o.From, first, j.configFlag())
-	case before.Digest() != j.invitation.Digest():
-	case !setsTerms:
+	case !sameTerms(before, j.invitation, o.From):
+	case !setsTerms && before.Digest() == j.invitation.Digest():
 		j.Warn("--from %s has no effect by itself: add the public files, --session, --codes or --log "+
 			"that are to apply from that month on", o.From)
 	default:
 		from, isChange := o.originOf(before, a)
-		since := config.Months{From: from}
-		remedy := "to change them, give an edited file or another setting"
+		const text = "--from %s has no effect on that month, because these terms already apply %s: %s"
+		since := config.Months{From: from}.Phrase()
 		if isChange && from < o.From {
-			remedy = "to postpone them, first invite with --from " + from + " and the former settings " +
-				"and files (for a change of members or keys, the public files of all parties, and any --codes " +
-				"and --session), then run this command again"
+			j.Warn(text, o.From, since, "to postpone them, first invite with --from "+from+" and the former settings "+
+				"and files (for a change of members or keys, the public files of all parties, and any --codes "+
+				"and --session), then run this command again, and then repeat any changes to later months")
+		} else if before.Digest() == j.invitation.Digest() {
+			j.Warn(text, o.From, since, "to change them, give an edited file or another setting")
 		}
-		j.Warn("--from %s has no effect, because these terms already apply %s: %s", o.From, since.Phrase(), remedy)
 	}
 }
 
-// originOf returns the first month of the latest edition that made the amendment's change. The
-// boolean is false if the first edition already had these terms. The amendment must leave v
-// unchanged.
+// originOf returns the first month of the latest edition that gave month a.From the amendment's
+// terms, which it must have in v. The boolean is false if no edition has changed that month so.
 func (o InviteOptions) originOf(v *config.Invitation, a config.Amendment) (from string, found bool) {
 	months := editionMonths(v)
-	inEffect := true // whether the amendment has no effect after edition i+1
+	inEffect := true // whether the month has these terms after edition i+1
 	for i := len(months) - 1; i > 0; i-- {
 		past := v.AsOf(i)
 		amended, err := o.amend(past, a)
-		wasInEffect := err == nil && amended.Digest() == past.Digest()
+		wasInEffect := err == nil && sameTerms(past, amended, a.From)
 		if inEffect && !wasInEffect && months[i] <= a.From {
 			return months[i], true
 		}
 		inEffect = wasInEffect
 	}
 	return firstMonth(v), false
+}
+
+// sameTerms reports whether two invitations both cover month, with the same terms and parties.
+func sameTerms(v, w *config.Invitation, month string) bool {
+	a, errA := v.Terms(month)
+	b, errB := w.Terms(month)
+	if errA != nil || errB != nil || a.Consortium == nil || b.Consortium == nil {
+		return false
+	}
+	return a.Digest == b.Digest && bytes.Equal(a.Consortium.Marshal(), b.Consortium.Marshal())
 }
 
 // sayUnchanged tells the operator about settings that stay unchanged, where that may be a surprise.
