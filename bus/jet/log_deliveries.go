@@ -17,6 +17,7 @@ import (
 type deliveries struct {
 	sub      *nats.Subscription
 	messages chan *nats.Msg
+	held     *nats.Msg     // message that was put back by unread, or nil
 	bytes    atomic.Int64  // total size of the queued messages
 	closed   chan struct{} // closed when the subscription or its connection ends
 }
@@ -55,6 +56,9 @@ func (d *deliveries) add(m *nats.Msg) {
 
 // hasPending reports whether the connection has received a message that next has yet to return.
 func (d *deliveries) hasPending() bool {
+	if d.held != nil {
+		return true
+	}
 	for len(d.messages) == 0 {
 		if n, _, err := d.sub.Pending(); err != nil || n == 0 {
 			break
@@ -70,6 +74,10 @@ func (d *deliveries) next(ctx context.Context) (*nats.Msg, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	if m := d.held; m != nil {
+		d.held = nil
+		return m, nil
+	}
 	select {
 	case m := <-d.messages:
 		d.bytes.Add(-int64(m.Size()))
@@ -80,6 +88,9 @@ func (d *deliveries) next(ctx context.Context) (*nats.Msg, error) {
 		return nil, ctx.Err()
 	}
 }
+
+// unread makes next return m, its latest result, again.
+func (d *deliveries) unread(m *nats.Msg) { d.held = m }
 
 // close ends the subscription.
 func (d *deliveries) close() {

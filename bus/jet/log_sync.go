@@ -1,9 +1,11 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -49,6 +51,7 @@ func (r *reader) reset(ctx context.Context) error {
 	l := r.log
 	connection := l.reconnects()
 	r.unsubscribe()
+	r.verified = false
 	if err := r.findOwnHead(ctx); err != nil {
 		return err
 	}
@@ -62,10 +65,12 @@ func (r *reader) reset(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if r.end, err = r.endAfterReset(ctx, info); err != nil {
+		return err
+	}
 	l.outages.Over()
 	l.lastReceived.Store(new(time.Now()))
 	l.recordCluster(info.Cluster)
-	r.end = info.Delivered.Stream + info.NumPending
 	if info.Cluster != nil {
 		r.leader, r.replicated = info.Cluster.Leader, len(info.Cluster.Replicas) > 0
 	}
@@ -100,15 +105,17 @@ func (l *Log) recordCluster(info *jetstream.ClusterInfo) {
 	l.unreplicated.Store(clustered && len(info.Replicas) == 0)
 }
 
-// subscribe moves the consumer to the end of the log, subscribes to its deliveries, and moves it
-// back to the last handled message. Without the first move, the server would send up to 32 MB from
-// the old position.
+// subscribe moves the consumer to the last handled message and subscribes to its deliveries. It
+// returns the reply to the last reset.
+//
+// An unused consumer is moved first, or the server would send up to 32 MB from its old position. If
+// another process listens, delivery starts with the move, so the subscription must come first.
 func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetResponse, error) {
 	// A member may not request the consumer's info directly. A reset to 0 returns the info without
 	// moving the consumer.
 	info, err := r.log.moveConsumer(ctx, 0)
-	if err == nil && info.NumPending > 0 {
-		_, err = r.log.moveConsumer(ctx, info.Delivered.Stream+info.NumPending+1)
+	if err == nil && isUnused(info) {
+		info, err = r.log.moveConsumer(ctx, max(r.last, 1))
 	}
 	if err != nil {
 		return nil, err
@@ -117,7 +124,57 @@ func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetRespons
 	if r.sub, err = r.log.subscribeDeliveries(); err != nil {
 		return nil, err
 	}
+	if isUnused(info) {
+		return info, nil
+	}
 	return r.log.moveConsumer(ctx, max(r.last, 1))
+}
+
+// isUnused reports whether the consumer has no subscriber, and has sent nothing since its reset.
+func isUnused(info *jetstream.ConsumerResetResponse) bool {
+	return !info.PushBound && info.Delivered.Last == nil
+}
+
+// endAfterReset returns the number of messages in the log, given the reply from subscribe.
+//
+// The reply does not count messages that the server has sent since the reset, so it is exact only
+// for an unused consumer. A low count is harmless if it includes a message that the reader must
+// wait for, because every delivery says how many more there are.
+func (r *reader) endAfterReset(ctx context.Context, info *jetstream.ConsumerResetResponse) (uint64, error) {
+	end := max(r.last, 1) - 1 + info.NumPending
+	switch {
+	case info.NumPending > 0 && end >= r.after:
+		return end, nil
+	case !isUnused(info):
+		return r.awaitEnd(ctx)
+	}
+	// No delivery will confirm the subscription, so check that the server has not denied it.
+	r.log.barrier(ctx)
+	r.log.guard.handleViolation(r.log.nc.LastError())
+	return end, contextError(ctx)
+}
+
+// awaitEnd returns the log's end according to the next delivery, which stays in the queue.
+//
+// Without a delivery, the second heartbeat has the answer. The server queues heartbeats behind the
+// messages that it has sent, but the first one may predate the reset.
+func (r *reader) awaitEnd(ctx context.Context) (end uint64, err error) {
+	for beats := 0; beats < 2; {
+		m, err := r.next(ctx)
+		if err != nil {
+			return 0, cmp.Or(contextError(ctx), fmt.Errorf("%w: the consumer sends no heartbeats", errLost))
+		}
+		if meta, err := m.Metadata(); err == nil {
+			r.sub.unread(m)
+			return meta.Sequence.Stream + meta.NumPending, nil
+		}
+		r.ackFlowControl(m)
+		if last, err := strconv.ParseUint(m.Header.Get(lastHeader), 10, 64); err == nil {
+			end = last
+			beats++
+		}
+	}
+	return end, nil
 }
 
 // moveConsumer resets the party's consumer to seq. It retries an "invalid reset" a few times,

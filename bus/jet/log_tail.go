@@ -109,7 +109,6 @@ type reader struct {
 
 	gap        gap
 	previous   nats.SequencePair // sequence numbers of the previous delivery; zero after a reset
-	diverted   bool              // another process has moved the consumer ahead of this reader
 	rewound    bool              // another process has moved the consumer back to messages already handled
 	leader     string            // name of the server that leads the consumer; empty outside a cluster
 	replicated bool              // the stream has replicas on other servers
@@ -271,7 +270,6 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 		r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
 	r.rewound = seq < r.last
-	r.diverted = seq > r.last+1 && (r.diverted || meta.Sequence.Consumer == 1)
 	r.own.observe(next)
 	switch {
 	case r.cached != nil && seq == r.last:
@@ -284,12 +282,6 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 		return nil
 	// Ignore messages sent before the last consumer reset, or for another process of this party.
 	case !r.verified || seq <= r.last:
-		return nil
-	case r.diverted:
-		// Another process has moved the consumer to the end of the log and is about to move it back
-		// (see subscribe). A reset now would interrupt that process, so wait. If the needed message
-		// does not arrive, the reader resets the consumer on the next heartbeat or after
-		// maxSilence.
 		return nil
 	case seq > r.last+1, !isHead:
 		if r.last == 0 { // m was sent for another process, before this reader first reset the consumer

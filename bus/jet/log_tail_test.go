@@ -184,8 +184,8 @@ func heartbeats(t *testing.T, s *site, party string) func() uint64 {
 }
 
 // Concurrent processes of one party each receive all records in order, without interrupting each
-// other. The exception is a heartbeat sent after one process parks the shared consumer at the end
-// of the log and before it rewinds it: the others assume that it died, and resync.
+// other. If two find the shared consumer unused, the second to subscribe misses the first records, and
+// resyncs at the next heartbeat.
 func TestConcurrentReadersOfOneParty(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 3, 4, 5} {
@@ -215,8 +215,7 @@ func TestConcurrentReadersOfOneParty(t *testing.T) {
 	}
 }
 
-// Tail recovers if another process moves the party's shared consumer forward and dies before
-// rewinding it.
+// Tail recovers if another process moves the party's shared consumer forward.
 func TestTailRecoversFromParkedConsumer(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

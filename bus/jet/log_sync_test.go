@@ -1,0 +1,76 @@
+package jet_test
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+)
+
+// hastyServer is a server whose replies to consumer resets count no pending heads. A real server
+// gives such a reply if it has sent all heads to a listening process first.
+type hastyServer struct{ jet.InProcess }
+
+func (s hastyServer) InProcessConn() (net.Conn, error) {
+	conn, err := s.InProcess.InProcessConn()
+	return hastyConn{conn}, err
+}
+
+type hastyConn struct{ net.Conn }
+
+var numPending = regexp.MustCompile(`"num_pending":(\d+)`)
+
+func (c hastyConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	for _, at := range numPending.FindAllSubmatchIndex(p[:n], -1) {
+		copy(p[at[2]:], fmt.Sprintf("%*d", at[3]-at[2], 0))
+	}
+	return n, err
+}
+
+// A reader finds the log's end although another process of its party takes the pending heads.
+func TestEndIsFoundBesideAnotherReader(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		heads, after int
+		want         error
+	}{
+		"empty log":            {},
+		"one head":             {heads: 1},
+		"many heads":           {heads: 30},
+		"after the last head":  {heads: 3, after: 3},
+		"after a missing head": {heads: 3, after: 4, want: bus.ErrRollback},
+		"after all is lost":    {after: 1, want: bus.ErrRollback},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t)
+			cfg := jet.Config{Stream: stream, Party: "twin", Auditor: true, ReplicaLag: time.Nanosecond}
+			other := tail(t, s.handle(t, s.connect(t, "twin"), cfg))
+			write(t, s.open(t), 1, c.heads)
+			other.expect(t, 1, c.heads)
+			other.expectNoMore(t)
+			nc, err := jet.ConnectInProcess(hastyServer{s}, "twin")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer nc.Close()
+			log := s.handle(t, nc, cfg)
+			for _, read := range []string{"first", "cached"} {
+				got, want := 0, max(0, c.heads-c.after)
+				err := bus.ReadAll(t.Context(), log, uint64(c.after), bus.Heads, func(bus.Record) error {
+					got++
+					return nil
+				})
+				if !errors.Is(err, c.want) || got != want {
+					t.Errorf("%s read: %d heads and %v, want %d and %v", read, got, err, want, c.want)
+				}
+			}
+		})
+	}
+}
