@@ -33,15 +33,21 @@ func (a account) reservation(c jetstream.StreamConfig) int64 {
 	return max(0, c.MaxBytes) * int64(max(1, c.Replicas))
 }
 
-// addReplicas adds the storage reserved by each stream's extra replicas to a.ReservedStore. The
-// server counts each stream once when reporting usage, but counts every replica when enforcing the
-// limit.
-func (a *account) addReplicas(all []*jetstream.StreamInfo) {
+// countReplicas makes a.ReservedStore include every replica, as the server does when it enforces
+// the limit of an account without tiers. Only some server versions also report it that way, so the
+// total comes from the account's streams. The reported figure remains as a lower bound, because
+// unresponsive streams are missing from all.
+func (a *account) countReplicas(all []*jetstream.StreamInfo) {
+	if a.tiered {
+		return
+	}
+	var total int64
 	for _, s := range all {
 		if s.Config.Storage == jetstream.FileStorage {
-			a.ReservedStore += uint64(a.reservation(s.Config) - max(0, s.Config.MaxBytes))
+			total += a.reservation(s.Config)
 		}
 	}
+	a.ReservedStore = max(a.ReservedStore, uint64(total))
 }
 
 // readAccount fetches the account's limits and usage into o.account, without retrying.
@@ -165,7 +171,7 @@ func (o *operator) checkLimits(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	o.account.addReplicas(all)
+	o.account.countReplicas(all)
 	have := o.ownStreams(all)
 	wanted := []jetstream.StreamConfig{o.commonConfig()}
 	for _, member := range o.want.Members {

@@ -2,6 +2,7 @@ package jet_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -78,6 +79,23 @@ func TestLoweredStorageLimit(t *testing.T) {
 	respond(t, nc, "$JS.API.INFO", `{"tiers":{"R1":{"reserved_storage":12000000,"limits":{"max_storage":5000000}}}}`, 0)
 	respond(t, nc, "$JS.API.STREAM.LIST", `{"total":1,"limit":256,"streams":[{"config":{"name":"R"}}]}`, 0)
 	wantLimit(t, jet.CheckAccount(t.Context(), nc, jet.LogConfig{Name: "R"}), "max_file")
+}
+
+// Each replica counts once, whether or not the server includes replicas in the account's usage.
+func TestReportedReplicasAreNotCountedTwice(t *testing.T) {
+	t.Parallel()
+	const streams = `{"total":1,"limit":256,"streams":[{"config":{"name":"R","num_replicas":3,"max_bytes":10000000}}]}`
+	for _, reported := range []int{10e6, 30e6} {
+		for limit, want := range map[int]error{30e6 - 1: jet.ErrLimit, 30e6: nil} {
+			nc := jet.ConnectBare(t)
+			info := fmt.Sprintf(`{"reserved_storage":%d,"limits":{"max_storage":%d}}`, reported, limit)
+			respond(t, nc, "$JS.API.INFO", info, 0)
+			respond(t, nc, "$JS.API.STREAM.LIST", streams, 0)
+			if err := jet.CheckAccount(t.Context(), nc, jet.LogConfig{Name: "R"}); !errors.Is(err, want) {
+				t.Errorf("%s: CheckAccount = %v, want %v", info, err, want)
+			}
+		}
+	}
 }
 
 // Logs tolerates the four seconds that a cluster takes to list streams when one is unresponsive.
