@@ -9,9 +9,6 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -79,7 +76,8 @@ type Credentials struct {
 //
 // The addresses must all use the same scheme, tls://host:port or wss://host[:port][/path], and the
 // servers must support TLS 1.3. Dial detects servers that expect the TLS handshake first. On the
-// loopback interface, or with AllowNonTLS, nats://host:port is also allowed, without TLS.
+// loopback interface, or with AllowNonTLS, nats://host:port is also allowed. It uses TLS only if a
+// server requires it, and then for all later reconnects.
 //
 // The error says for each server why it cannot be used and what to do. Where the reason is known,
 // the error wraps ErrUnreachable, ErrCertificate, ErrNoTLS, ErrNotAdmitted, ErrCrowded or ErrProxy.
@@ -109,15 +107,12 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		nats.IgnoreAuthErrorAbort(), // a server being reconfigured may briefly reject the login
 		func(o *nats.Options) error {
 			o.CustomDialer = securingDialer{o.CustomDialer, d}
-			o.Secure = scheme != "nats" // a nats:// server may still require TLS
-			o.TLSConfig = d.tlsConfig(nil)
-			o.RootCAsCB = c.roots
 			return nil
 		},
 	)
 	var errs []error
 	for _, server := range servers {
-		nc, err := c.connect(server, options)
+		nc, err := c.connect(server, append(options, d.tlsOption(server)))
 		discover := err == nil && c.Discover && len(servers) == 1 && InCluster(nc)
 		if discover {
 			nc, err = reconnectWithDiscovery(nc)
@@ -265,118 +260,4 @@ func (d *dialer) explain(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w (%w)", meaning, err)
-}
-
-// dialer opens network connections for the client library. Until the initial connection is
-// established, cancelling the context passed to [Dial] closes those connections.
-type dialer struct {
-	scheme      string
-	servers     []string // configured server URLs
-	credentials Credentials
-
-	mu   sync.Mutex
-	ctx  context.Context // context passed to jet.Dial; nil after the initial connection succeeds
-	stop []func() bool
-
-	last link // latest connection attempt; the client library never dials concurrently
-
-	verified atomic.Bool                      // the latest attempt negotiated TLS 1.3 with a valid certificate
-	heard    atomic.Bool                      // the client library received data in the latest attempt
-	failure  atomic.Pointer[error]            // why the latest reconnect failed before the server's INFO line
-	offer    atomic.Pointer[certificateOffer] // reply to a client certificate request in the latest attempt, or nil
-}
-
-func (d *dialer) tlsConfig(roots *x509.CertPool) *tls.Config {
-	return &tls.Config{
-		MinVersion:           tls.VersionTLS13,
-		RootCAs:              roots,
-		GetClientCertificate: d.clientCertificate,
-		VerifyConnection: func(tls.ConnectionState) error {
-			d.verified.Store(true)
-			return nil
-		},
-	}
-}
-
-// securingDialer wraps a dialer to tell nats.go to skip the TLS handshake if the dialer has already
-// performed it.
-type securingDialer struct {
-	nats.CustomDialer
-	inner *dialer
-}
-
-func (d securingDialer) SkipTLSHandshake() bool { return d.inner.last.tls != nil }
-
-// Dial implements nats.CustomDialer.
-func (d *dialer) Dial(_, address string) (net.Conn, error) {
-	d.mu.Lock()
-	ctx := d.ctx
-	d.mu.Unlock()
-	if ctx == nil {
-		ctx = context.Background()
-	}
-	d.last.close()
-	d.last = link{}
-	d.verified.Store(false)
-	d.heard.Store(false)
-	d.offer.Store(nil)
-	// Discovered servers have not been validated by checkServers.
-	if err := checkTransport(d.scheme, address, d.credentials.AllowNonTLS); err != nil {
-		return nil, err
-	}
-	roots, err := d.credentials.roots()
-	if err != nil {
-		return nil, err
-	}
-	config := d.tlsConfig(roots)
-	config.ServerName = certifiedName(address, d.servers)
-	l := target{d.scheme, address, d.credentials.Proxy, config}.reach(ctx)
-	d.last = l
-	if l.err != nil {
-		return nil, l.err
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.ctx != nil {
-		d.stop = append(d.stop, context.AfterFunc(d.ctx, l.close))
-	}
-	if l.greeted != nil {
-		l.conn = unread(l.conn, l.greeted.line)
-	}
-	return drainedConn{l.conn, &d.heard}, nil
-}
-
-// drainedConn ignores write errors caused by the server closing the connection, so that Read
-// reports the failure instead. The client library writes CONNECT and PING separately, and would
-// otherwise miss a refusal that arrives between them.
-type drainedConn struct {
-	net.Conn
-	heard *atomic.Bool // set once Read has returned data
-}
-
-func (c drainedConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
-	if n > 0 {
-		c.heard.Store(true)
-	}
-	return n, err
-}
-
-func (c drainedConn) Write(p []byte) (int, error) {
-	n, err := c.Conn.Write(p)
-	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
-		return len(p), nil
-	}
-	return n, err
-}
-
-// established marks the initial connection as complete. From then on, cancelling the context passed
-// to [Dial] no longer closes connections.
-func (d *dialer) established() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, stop := range d.stop {
-		stop()
-	}
-	d.ctx, d.stop = nil, nil
 }

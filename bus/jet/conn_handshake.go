@@ -37,6 +37,7 @@ type greeting struct {
 type greetedConn struct {
 	net.Conn
 	r       *bufio.Reader
+	plain   bool   // accept a greeting that does not offer TLS
 	started bool   // the server has sent something
 	line    []byte // the plain-text INFO line; nil if none has been read
 	info    greeting
@@ -70,27 +71,27 @@ func (c *greetedConn) readGreeting() error {
 	if body, ok := bytes.CutPrefix(line, []byte("INFO ")); !ok || json.Unmarshal(body, &c.info) != nil {
 		return fmt.Errorf("%w (this is not a NATS server)", ErrNoTLS)
 	}
-	if !c.info.TLSRequired && !c.info.TLSAvailable {
+	if !c.plain && !c.info.TLSRequired && !c.info.TLSAvailable {
 		return fmt.Errorf("%w (the server does not require TLS, nor offer it)", ErrNoTLS)
 	}
 	c.line = bytes.Clone(line)
 	return nil
 }
 
-// handshake waits up to greetingWait for a tls:// server's plain-text INFO line. If the line
-// arrives, handshake reads it and leaves TLS to the client library. Otherwise it performs the TLS
-// handshake itself.
-func (l *link) handshake(config *tls.Config) error {
-	l.greeted = &greetedConn{Conn: l.conn, r: bufio.NewReaderSize(l.conn, maxGreeting)}
+// handshake reads the server's plain-text INFO line, and leaves TLS to the client library. If a
+// tls:// server sends no line within greetingWait, handshake performs the TLS handshake itself.
+func (l *link) handshake(scheme string, config *tls.Config) error {
+	l.greeted = &greetedConn{Conn: l.conn, r: bufio.NewReaderSize(l.conn, maxGreeting), plain: scheme == "nats"}
 	l.conn = l.greeted
 	_ = l.conn.SetDeadline(time.Now().Add(greetingWait)) // if this fails, the read below fails too
 	_, err := l.greeted.r.Peek(1)
 	_ = l.conn.SetDeadline(time.Now().Add(dialTimeout))
 	switch {
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		return l.secure(config)
-	case err != nil:
+	case err == nil:
+	case !errors.Is(err, os.ErrDeadlineExceeded):
 		return err
+	case scheme == "tls":
+		return l.secure(config)
 	}
 	return l.greeted.readGreeting()
 }

@@ -26,7 +26,7 @@ type target struct {
 type link struct {
 	proxy   string       // proxy URL without credentials; empty for a direct connection
 	raw     net.Conn     // TCP connection or tunnel; nil if dialling failed
-	greeted *greetedConn // wraps raw to strip the plain-text INFO line; set only for tls://
+	greeted *greetedConn // wraps raw to strip the plain-text INFO line; nil for wss://
 	tls     *tls.Conn    // TLS layer, if this package rather than nats.go started TLS
 	conn    net.Conn     // outermost connection layer: tls, greeted or raw
 	err     error        // why the attempt failed; if set, the connection is closed
@@ -113,9 +113,9 @@ func (t target) open(ctx context.Context, proxy *url.URL) (l link) {
 		l.raw, l.err = t.proxy.tunnel(ctx, proxy, t.address)
 	}
 	l.conn = l.raw
-	if l.err == nil && t.scheme == "tls" {
+	if l.err == nil && t.scheme != "wss" {
 		stop := context.AfterFunc(ctx, l.close)
-		l.err = l.handshake(t.config)
+		l.err = l.handshake(t.scheme, t.config)
 		if !stop() {
 			l.err = ctx.Err()
 		}
@@ -170,7 +170,10 @@ func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	l := t.reach(ctx)
 	defer l.close()
 	route := Route{Proxy: l.proxy, Bypassed: l.bypassed, Connected: l.raw != nil}
-	if l.err != nil || scheme == "nats" {
+	if route.Connected && scheme == "nats" { // Dial explains a missing or invalid greeting
+		return route, nil
+	}
+	if l.err != nil {
 		return route, l.err
 	}
 	if l.tls == nil {
