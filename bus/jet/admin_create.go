@@ -26,9 +26,12 @@ func (o *operator) createStream(ctx context.Context, want jetstream.StreamConfig
 	switch api := apiError(err); {
 	case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse): // not every server may know of a new stream yet
 		return fmt.Errorf("%w: %w", errAgain, err)
-	case o.cannotOpen(err): // do not retry: that would replace the unreadable stream with an empty one
-		return problem("the server cannot open the stream's files, and has deleted any existing ones",
-			diskAdvice+"; riskprop server then restores the files, but a stock nats-server does not")
+	case o.cannotOpen(err): // do not retry: if the server has deleted the stream, that would create an empty one
+		cause := "the server cannot open the stream's files"
+		if MayForward(o.nc) || deletesUnreadable(o.nc.ConnectedServerVersion()) {
+			cause += ", and has deleted any existing ones if it is older than 2.15.3 (2.14.10 in that series)"
+		}
+		return problem(cause, diskAdvice)
 	case api.ErrorCode == codeSubjectsOverlap && len(want.Subjects) > 0:
 		other := "another stream"
 		if name, err := o.js.StreamNameBySubject(ctx, want.Subjects[0]); err == nil {

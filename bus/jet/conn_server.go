@@ -61,6 +61,13 @@ func versionProblem(version string, member, cluster bool) *Problem {
 	return reset
 }
 
+// deletesUnreadable reports whether a server of the given version deletes a stream whose files it
+// cannot open. The defect was fixed in 2.14.10 and 2.15.3.
+func deletesUnreadable(version string) bool {
+	before := func(minor, patch int) bool { return requireVersion(version, minor, patch, "") != nil }
+	return before(14, 10) || (!before(15, 0) && before(15, 3))
+}
+
 // connectedVersionProblem is like versionProblem for the connected server, which has the given
 // version. A leaf node need not support consumer resets unless it stores the log, which one with
 // JetStream may do.

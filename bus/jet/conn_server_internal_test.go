@@ -144,3 +144,14 @@ func TestOutageNamesAnOldServer(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletesUnreadable(t *testing.T) {
+	for version, want := range map[string]bool{
+		"": true, "2.10.27": true, "2.14.9": true, "2.14.10": false, "2.15.0": true, "2.15.2": true,
+		"2.15.3": false, "2.16.0": false,
+	} {
+		if got := deletesUnreadable(version); got != want {
+			t.Errorf("%q: got %t, want %t", version, got, want)
+		}
+	}
+}

@@ -19,6 +19,7 @@ import (
 
 const (
 	parts  = "streams/RISK-PARTS-alice/"
+	kept   = "riskprop.kept/RISK-PARTS-alice/"
 	record = "risk.s.keygen.1.all.alice.0"
 )
 
@@ -104,8 +105,8 @@ func (s stoppedSite) wantIntact() {
 	}
 }
 
-// A read error at startup must not lose data, even though nats-server deletes any stream that it
-// fails to open. A directory in place of a block file simulates a failing disk.
+// A read error at startup must stop the server, and lose no data. A directory in place of a block
+// file simulates a failing disk.
 func TestReadErrorAtStart(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
@@ -128,11 +129,17 @@ func TestReadErrorAtStart(t *testing.T) {
 	}
 }
 
-// The store must survive a crash at any step of startup, even while nats-server is deleting a
-// stream.
-func TestStoreSurvivesCrashDuringStartup(t *testing.T) {
+// link adds the hard links with which releases up to 0.9.0 protected a stream.
+func (s stoppedSite) link() {
+	s.must(os.MkdirAll(s.path(kept+"msgs"), 0o700))
+	for _, file := range []string{"meta.inf", "meta.sum", "msgs/1.blk"} {
+		s.must(os.Link(s.path(parts+file), s.path(kept+file)))
+	}
+}
+
+// A store of 0.9.0 opens whole, whenever that release stopped during its startup.
+func TestStoreWithKeptLinks(t *testing.T) {
 	t.Parallel()
-	const kept = "riskprop.kept/RISK-PARTS-alice/"
 	for name, missing := range map[string]string{
 		"while linking":        kept + "meta.inf",
 		"before the first one": kept + "msgs",
@@ -142,47 +149,44 @@ func TestStoreSurvivesCrashDuringStartup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStoppedSite(t, 1)
-			s.must(os.MkdirAll(s.path(kept+"msgs"), 0o700))
-			for _, file := range []string{"meta.inf", "meta.sum", "msgs/1.blk"} {
-				s.must(os.Link(s.path(parts+file), s.path(kept+file)))
-			}
+			s.link()
 			s.must(os.RemoveAll(s.path(missing)))
 			s.wantIntact()
 		})
 	}
 }
 
-// If nats-server skips a stream at startup and later fails to recreate it, it deletes the stream.
-// The next startup must restore it or, if a replacement already holds records, keep the files of
-// both.
+// If a store of 0.9.0 has a new stream in place of a deleted one, the records of both are kept.
+func TestStoreWithReplacedStream(t *testing.T) {
+	t.Parallel()
+	s := newStoppedSite(t, 1)
+	s.link()
+	block, err := os.ReadFile(s.path(parts + "msgs/1.blk"))
+	s.must(err)
+	s.must(os.Remove(s.path(parts + "msgs/1.blk")))
+	s.must(os.WriteFile(s.path(parts+"msgs/1.blk"), block, 0o600))
+	for range 2 {
+		s.must(s.startAndStop())
+		if blocks := s.blocksWithPart(); len(blocks) != 2 || !strings.Contains(blocks[0], "riskprop.replaced-") {
+			t.Errorf("the parts are in %v", blocks)
+		}
+	}
+}
+
+// If nats-server skips a stream at startup and then fails to recreate it, the files stay in place.
 func TestFailedRepair(t *testing.T) {
 	t.Parallel()
-	for _, then := range []string{"nothing", "create", "write"} {
-		t.Run(then, func(t *testing.T) {
-			s := newStoppedSite(t, 1)
-			s.must(os.WriteFile(s.path(parts+"meta.key"), nil, 0o600))
-			s.Start(t, 0)
-			if err := s.prepare(); err == nil {
-				t.Error("Prepare has replaced the stream with an empty one")
-			}
-			if then != "nothing" {
-				s.must(s.prepare())
-			}
-			if then == "write" {
-				s.must(s.Open(t, "alice").Append(t.Context(), "risk.t.keygen.1.all.alice.0", []byte("share")))
-			}
-			s.Servers[0].Shutdown()
-			s.must(s.startAndStop())
-			if then == "write" {
-				if blocks := s.blocksWithPart(); len(blocks) != 2 {
-					t.Errorf("the parts are in %v", blocks)
-				}
-				return
-			}
-			s.must(os.Remove(s.path(parts + "meta.key")))
-			s.wantIntact()
-		})
+	s := newStoppedSite(t, 1)
+	s.must(os.WriteFile(s.path(parts+"meta.key"), nil, 0o600))
+	s.Start(t, 0)
+	for range 2 {
+		if err := s.prepare(); err == nil || strings.Contains(err.Error(), "deleted") {
+			t.Errorf("Prepare = %v, want an error that reports no deletion", err)
+		}
 	}
+	s.Servers[0].Shutdown()
+	s.must(os.Remove(s.path(parts + "meta.key")))
+	s.wantIntact()
 }
 
 // A repaired stream that the operator deletes stays deleted.
@@ -192,10 +196,6 @@ func TestRetireAfterRepair(t *testing.T) {
 	s.must(os.Remove(s.path(parts + "meta.inf")))
 	s.Start(t, 0)
 	s.must(s.prepare())
-	s.eventually(func() bool {
-		_, err := os.Stat(s.path("riskprop.kept"))
-		return errors.Is(err, os.ErrNotExist)
-	})
 	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(servertest.Operator))
 	s.must(err)
 	defer nc.Close()

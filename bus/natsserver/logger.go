@@ -50,8 +50,8 @@ func newLogger(to zerolog.Logger) *logger {
 // Noticef logs at level info.
 func (l *logger) Noticef(format string, v ...any) { l.to.Info().Msgf(format, v...) }
 
-// Warnf logs at level warn. If the warning says that a stream could not be opened, the server has
-// deleted the stream, so Warnf also makes startup fail.
+// Warnf logs at level warn. If the warning says that a stream could not be opened, the server
+// would run without that stream, so Warnf also makes startup fail.
 func (l *logger) Warnf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
 	for _, value := range v {

@@ -12,8 +12,8 @@
 // because a second NATS server would otherwise open the same directory and corrupt it. The server
 // does not handle signals.
 //
-// nats-server deletes any stream that it fails to open. Start and StartFile preserve the stream's
-// files and return an error instead.
+// nats-server skips any stream that it fails to open, so the log would appear to be incomplete.
+// Start and StartFile return an error instead.
 //
 // No other package runs nats-server.
 //
@@ -52,10 +52,6 @@ const (
 	startTimeout = 60 * time.Second
 	startPoll    = 50 * time.Millisecond
 	lockName     = "riskprop.lock"
-	// releaseInterval is how often to check whether the server has loaded the streams that it
-	// skipped at startup. Until a stream is loaded, hard links protect its files from deletion; see
-	// streamGuard.
-	releaseInterval = time.Second
 )
 
 // Errors that callers can test for with [errors.Is].
@@ -92,10 +88,6 @@ type Server struct {
 	nats *server.Server
 	lock *os.File
 	stop sync.Once
-
-	// releasing tracks the goroutine that removes the protective hard links to stream files (see
-	// streamGuard.release). The goroutine exits soon after the server stops, if not before.
-	releasing sync.WaitGroup
 
 	reloads atomic.Int64
 }
@@ -321,28 +313,20 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// runOnStore runs a server on a store directory that the caller has locked. It hard-links the
-// streams' files first, so that they can be restored if nats-server deletes them; see streamGuard.
+// runOnStore runs a server on a store directory that the caller has locked.
 func runOnStore(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	if err := checkStore(opts); err != nil {
 		return nil, err
 	}
-	guard := streamGuard{root: filepath.Join(opts.StoreDir, server.JetStreamStoreDir), logger: logger}
-	if err := guard.keep(); err != nil {
+	root := filepath.Join(opts.StoreDir, server.JetStreamStoreDir)
+	err := checkAllWritable(root)
+	if err == nil {
+		err = restoreKept(root, logger)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w: %s", ErrStart, err, storeRemedy)
 	}
-	s, err := run(opts, logger)
-	if err != nil {
-		return nil, errors.Join(err, guard.restore())
-	}
-	if guard.release(s.nats) {
-		s.releasing.Go(func() {
-			for s.nats.Running() && guard.release(s.nats) {
-				time.Sleep(releaseInterval)
-			}
-		})
-	}
-	return s, nil
+	return run(opts, logger)
 }
 
 // run starts a server and waits until it is ready. If waitReady fails, run shuts the server down.
@@ -411,7 +395,6 @@ func (s *Server) Shutdown() {
 	s.stop.Do(func() {
 		s.nats.Shutdown()
 		s.nats.WaitForShutdown()
-		s.releasing.Wait()
 		s.nats.SetLogger(nil, false, false) // some server goroutines keep logging after shutdown
 		if s.lock != nil {
 			_ = disk.UnlockAndClose(s.lock) // nothing was written, so the error does not matter

@@ -142,7 +142,7 @@ func TestAttacksDetectServices(t *testing.T) {
 		{service: "$JS.API.CONSUMER.RESET.*.alice", caughtBy: "alice's consumer"},
 		{service: "$JS.API.CONSUMER.INFO.*.*", caughtBy: "alice's consumer"},
 		{service: "$JS.API.CONSUMER.DELETE.*.alice", caughtBy: "alice's consumer"},
-		{service: "$JS.API.CONSUMER.CREATE.*.bob", caughtBy: "push consumer to $JS.API.STREAM.DELETE.RISK"},
+		{service: "$JS.API.CONSUMER.CREATE.*.bob", caughtBy: "push consumer to heads.RISK.risk.s.keygen.1.all.alice.head"},
 		{service: "$JS.API.STREAM.DELETE.*", caughtBy: "stream DELETE"},
 		{service: "$JS.API.STREAM.UPDATE.*", caughtBy: "stream UPDATE"},
 		{stream: "READ.*.alice", caughtBy: "subscribe"},
