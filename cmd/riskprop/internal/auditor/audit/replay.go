@@ -30,10 +30,10 @@ type ReplayOptions struct {
 	Session    flags.Session `placeholder:"FILE|ID" help:"Session file or id (default: from --config, or all in the files)."`
 	Consortium string        `placeholder:"FILE" help:"Invitation or consortium file with the public keys to trust (default: from --config)."`
 
-	All    bool `xor:"view" help:"List every message, with its round, sender, recipient, size and subject."`
-	Round  *int `xor:"view" placeholder:"N" help:"Decode the events of one round, with the reducer's state after each."`
-	Follow bool `help:"Show the rounds as they complete, until the session ends."`
-	JSON   bool `name:"json" help:"Write a line of JSON for each event, and then one with the verdict."`
+	All    bool            `xor:"view" help:"List every message, with its round, sender, recipient, size and subject."`
+	Round  rounds.Selector `xor:"view" placeholder:"ROUNDS" help:"Decode the events of a round number, range, phase or name from the overview, such as 3, 16-19, keygen or open."`
+	Follow bool            `help:"Show the rounds as they complete, until the session ends."`
+	JSON   bool            `name:"json" help:"Write a line of JSON for each event, and then one with the verdict."`
 
 	flags.Lag
 }
@@ -54,8 +54,6 @@ func (o ReplayOptions) Validate() error {
 		return errors.New("nothing to replay: pass a file from riskprop audit export, or a party's folder with -c")
 	case o.File != nil && o.Follow:
 		return errors.New("--follow reads the log: pass a party's folder with -c instead of the file")
-	case o.Round != nil && *o.Round < 0:
-		return fmt.Errorf("--round must be 0 or greater, got %d", *o.Round)
 	}
 	return o.asAudit().options().Validate()
 }
@@ -70,7 +68,8 @@ func (o ReplayOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	var held rounds.Buffer
-	only := &rounds.Only{View: o.view(u, &held), Round: o.Round}
+	only := &rounds.Only{Rounds: o.Round}
+	only.View = o.view(u, &held, only.Selects)
 	report, verdict := watch(ctx, u, options, only)
 	if !o.JSON && !o.Follow && report != nil && hasFailure(report) {
 		failure, _, _ := strings.Cut(report.Conclusion(), "\n")
@@ -107,7 +106,7 @@ type verdictLine struct {
 
 // view returns the view that the flags select. With --follow or --json, the view writes directly to
 // u. Otherwise it writes to the given buffer.
-func (o ReplayOptions) view(u *ui.UI, held *rounds.Buffer) rounds.View {
+func (o ReplayOptions) view(u *ui.UI, held *rounds.Buffer, selected func(verify.Event) bool) rounds.View {
 	var out rounds.Printer = held
 	if o.Follow {
 		out = u
@@ -115,8 +114,8 @@ func (o ReplayOptions) view(u *ui.UI, held *rounds.Buffer) rounds.View {
 	switch {
 	case o.JSON:
 		return rounds.NewJSON(u)
-	case o.Round != nil:
-		return rounds.NewDetail(out, *o.Round)
+	case !o.Round.IsZero():
+		return rounds.NewDetail(out, selected)
 	case o.All:
 		return rounds.NewList(out)
 	}

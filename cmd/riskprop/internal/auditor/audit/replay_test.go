@@ -1,6 +1,7 @@
 package audit_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"go/ast"
 	"go/parser"
@@ -9,7 +10,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -68,7 +71,7 @@ func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
 	} {
 		audited := clitest.Run(t, "audit", "--file", file)
 		verdict, _, _ := strings.Cut(auditAtTerminal(t, file), "\n")
-		for _, view := range []string{"--quiet", "--all", "--round=0", "--json"} {
+		for _, view := range []string{"--quiet", "--all", "--round=0", "--round=agree", "--json"} {
 			got := clitest.Run(t, "replay", file, view)
 			said := view == "--json" || strings.Contains(got.Stdout, verdict)
 			if got.Status != want || audited.Status != want || got.Stderr != audited.Stderr || !said {
@@ -150,11 +153,84 @@ func TestReplayViews(t *testing.T) {
 	}
 }
 
+// Each number, range, name and phase in the overview selects exactly the rounds of its rows, also
+// across the sessions of a file.
+func TestRoundAcceptsTheLabelsOfTheOverview(t *testing.T) {
+	for _, file := range []string{finished, root + "party/audit/testdata/blamed.rplog", verifiedEvidence(t)} {
+		want := roundsByLabel(clitest.MustRun(t, "replay", file))
+		if want["search"] == nil || want["keygen"] == nil {
+			t.Fatalf("%s has the labels %v", file, want)
+		}
+		for label, rounds := range want {
+			text := clitest.MustRun(t, "replay", file, "--round", label)
+			var headings, got []int
+			for _, match := range regexp.MustCompile(`(?m)^Round (\d+) `).FindAllStringSubmatch(text, -1) {
+				headings = append(headings, atoi(match[1]))
+			}
+			events, _ := parseReplay(t, clitest.MustRun(t, "replay", file, "--round", label, "--json"))
+			for i, e := range events {
+				isFirst := i == 0 || e.Round != events[i-1].Round || e.Session != events[i-1].Session
+				if isFirst && e.Fault == "" {
+					got = append(got, e.Round)
+				}
+			}
+			if !slices.Equal(got, rounds) || !slices.Equal(headings, rounds) {
+				t.Errorf("--round %s of %s: JSON has %v, and text %v, want %v", label, file, got, headings, rounds)
+			}
+		}
+	}
+}
+
+// roundsByLabel returns the round numbers that each label of an overview represents.
+func roundsByLabel(overview string) map[string][]int {
+	rounds := make(map[string][]int)
+	var all []int
+	var phase string
+	row := regexp.MustCompile(`(?m)^(\w+): |^ *((\d+)(?:-(\d+))?)  (\S+) `)
+	for _, match := range row.FindAllStringSubmatch(overview, -1) {
+		if phase = cmp.Or(match[1], phase); match[1] != "" {
+			continue
+		}
+		rounds[match[2]] = nil
+		for n := atoi(match[3]); n <= atoi(cmp.Or(match[4], match[3])); n++ {
+			all = append(all, n)
+			rounds[phase] = append(rounds[phase], n)
+			rounds[match[5]] = append(rounds[match[5]], n)
+		}
+	}
+	for label := range rounds {
+		if first, last, _ := strings.Cut(label, "-"); rounds[label] == nil {
+			rounds[label] = slices.DeleteFunc(slices.Clone(all), func(n int) bool {
+				return n < atoi(first) || n > atoi(cmp.Or(last, first))
+			})
+		}
+	}
+	return rounds
+}
+
+func atoi(digits string) int {
+	n, _ := strconv.Atoi(digits) // the callers' patterns match only digits
+	return n
+}
+
+// A fault is marked even if its round is not selected.
+func TestFaultOutsideTheSelectedRounds(t *testing.T) {
+	for _, label := range []string{"0", "0-1", "agree"} {
+		got := clitest.MustRun(t, "replay", root+"party/audit/testdata/blamed.rplog", "--round", label)
+		if strings.Count(got, "\n!! round 4 ") != 1 || strings.Contains(got, "\nRound 4 ") {
+			t.Errorf("--round %s:\n%s", label, got)
+		}
+	}
+}
+
 func TestReplayRejectsInvalidArguments(t *testing.T) {
 	for want, calls := range map[int][][]string{
 		cli.StatusUsage: {{}, {root + "docs"}, {finished, "--follow"}, {finished, "--all", "--round=1"},
-			{finished, "--round=-1"}, {finished, "--month=2026-01", "--session=run"}},
-		cli.StatusFailed: {{finished, "--round=9999"}, {finished, "--session=other"}},
+			{finished, "--round=-1"}, {finished, "--round="}, {finished, "--round=3-2"}, {finished, "--round=3-"},
+			{finished, "--round=1,2"}, {finished, "--round=99999999999999999999"},
+			{finished, "--month=2026-01", "--session=run"}},
+		cli.StatusFailed: {{finished, "--round=9999"}, {finished, "--round=998-999"}, {finished, "--round=key"},
+			{finished, "--session=other"}},
 	} {
 		for _, args := range calls {
 			if got := clitest.Run(t, append([]string{"replay"}, args...)...); got.Status != want {

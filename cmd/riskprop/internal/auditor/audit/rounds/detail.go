@@ -15,26 +15,31 @@ import (
 // maxListed is the maximum number of parts shown for each head.
 const maxListed = 10
 
-// detail shows the decoded events of a round.
+// detail shows the decoded events of the selected rounds.
 type detail struct {
-	ui    Printer
-	round int
-	title string // session title; cleared once printed
-	shown bool
+	ui       Printer
+	selected func(audit.Event) bool
+	title    string // session title; cleared once printed
+	round    int    // number of the session's latest round that has a heading, or -1
+	shown    bool
 }
 
-// NewDetail returns the view for --round, which decodes one round's events.
-func NewDetail(u Printer, round int) View { return &detail{ui: u, round: round} }
+// NewDetail returns the view for --round. It decodes the events for which selected returns true,
+// and shows only the faults of other events.
+func NewDetail(u Printer, selected func(audit.Event) bool) View {
+	return &detail{ui: u, selected: selected}
+}
 
-func (d *detail) Begin(s *session.Description) { d.title = title(s) }
+func (d *detail) Begin(s *session.Description) { d.title, d.round = title(s)+"\n", -1 }
 
 func (d *detail) Event(e audit.Event) {
-	if e.Round == d.round && d.title != "" {
+	selected := d.selected(e)
+	if selected && e.Round != d.round {
 		d.End()
-		d.ui.Say("%s\nRound %d (%s), in the phase %s. %s", d.title, e.Round, e.Name, e.Phase, e.Purpose)
-		d.title, d.shown = "", true
+		d.ui.Say("%sRound %d (%s), in the phase %s. %s", d.title, e.Round, e.Name, e.Phase, e.Purpose)
+		d.title, d.round, d.shown = "", e.Round, true
 	}
-	if e.Round == d.round && e.Bytes > 0 {
+	if selected && e.Bytes > 0 {
 		d.ui.Say("\n%s  %s → %s  %s  %s", e.Kind, e.From, e.To, human.Size(int64(e.Bytes)), human.Uncut(e.Subject))
 		for _, f := range fields(e) {
 			d.ui.Say("    %-18s %s", f.Name, human.Uncut(f.Value))

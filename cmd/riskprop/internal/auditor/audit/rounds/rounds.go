@@ -1,5 +1,5 @@
 // Package rounds renders the output of "replay" and "audit --follow". Each view prints as the audit
-// proceeds, and retains only a few lines.
+// proceeds, and retains at most one stage of it.
 package rounds
 
 import (
@@ -48,35 +48,6 @@ func remark(e audit.Event) string {
 		return fmt.Sprintf("   %s: %s", human.Uncut(where), human.Uncut(e.Note))
 	}
 	return ""
-}
-
-// Only is a View that filters events by round. It forwards the events whose round number is *Round,
-// and faults from any round. If Round is nil, it forwards every event.
-type Only struct {
-	View
-	Round *int
-
-	found bool
-	last  int // the highest round so far
-}
-
-// Event implements audit.View.
-func (o *Only) Event(e audit.Event) {
-	wanted := o.Round == nil || e.Round == *o.Round
-	o.found = o.found || wanted
-	o.last = max(o.last, e.Round)
-	if wanted || e.Fault != "" {
-		o.View.Event(e)
-	}
-}
-
-// Err returns an error if the requested round did not occur in any session.
-func (o *Only) Err() error {
-	if o.Round == nil || o.found {
-		return nil
-	}
-	return fmt.Errorf("there is no round %d: the last one is %d (omit --round to list them)",
-		*o.Round, o.last)
 }
 
 // jsonLines writes a line for each event.

@@ -21,7 +21,8 @@ func TestHostileText(t *testing.T) {
 		Part: &audit.DecodedPart{Manifest: []audit.Parameter{{Name: "covers", Value: hostile}}}}
 	var out bytes.Buffer
 	u := ui.New(&out, &out, nil)
-	for name, view := range map[string]View{"overview": NewOverview(u), "list": NewList(u), "detail": NewDetail(u, 0)} {
+	detail := NewDetail(u, new(Only).Selects)
+	for name, view := range map[string]View{"overview": NewOverview(u), "list": NewList(u), "detail": detail} {
 		out.Reset()
 		for _, e.Fault = range []string{"", hostile} {
 			view.Event(e)
