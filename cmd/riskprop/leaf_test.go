@@ -168,9 +168,10 @@ func (s *leafSite) checkAuditorPermissions() {
 		}
 	}
 
-	// The manual states this limit: the server publishes a reply to any subject of the account.
-	clitest.Check(s, nc.PublishRequest(api+"DIRECT.GET.RISK-HEADS-bob.none", api+"STREAM.DELETE.RISK-PARTS-bob", nil))
-	s.script("while [ -e store/jetstream/ALL/streams/RISK-PARTS-bob ]; do sleep 0.1; done")
+	// The manual states this limit: the server publishes a reply even to the subject of a record.
+	const slot = "parts.RISK.risk.x.keygen.0.all.bob.0"
+	clitest.Check(s, nc.PublishRequest(api+"STREAM.INFO.RISK", slot, nil))
+	s.script("until grep -rqF " + slot + " store/jetstream/ALL/streams/RISK-PARTS-bob/msgs; do sleep 0.1; done")
 }
 
 func TestLeafNodeOfTheManual(t *testing.T) {
@@ -189,7 +190,7 @@ func TestLeafNodeOfTheManual(t *testing.T) {
 
 func TestOldServerAsLeafOrHub(t *testing.T) {
 	if *serverBinary == "" {
-		t.Skip("needs -nats-server: see the stage old_servers of .ci/run")
+		t.Skip("needs -nats-server: see the stage nats_versions of .ci/run")
 	}
 	t.Parallel()
 	old, current := *serverBinary, clitest.Build(t, clitest.StockServer)
