@@ -7,7 +7,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 5 * * 1" # weekly, to catch newly reported vulnerabilities in unchanged code
+    - cron: "17 5 * * 1" # weekly, to catch new vulnerabilities and NATS releases
 
 permissions:
   contents: read
@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [examples, release, ordinary, test, configs, compat, old_servers, windows, arm64, fuzz, race, lint,
+        stage: [examples, release, ordinary, test, configs, compat, nats_versions, windows, arm64, fuzz, race, lint,
           arithmetic, platforms]
     runs-on: ubuntu-24.04
     timeout-minutes: 60

@@ -22,9 +22,9 @@ import (
 	"riskprop/bus/linktest"
 )
 
-var oldBinary = flag.String("nats-server", "", "binary of a nats-server before 2.14, for the tests TestOldServer…")
+var oldBinary = flag.String("nats-server", "", "binary of a stock nats-server, for the tests TestOldServer…")
 
-// oldSite hosts a log on one or three processes of a nats-server older than 2.14.
+// oldSite hosts a log on one or three processes of the nats-server that the flag names.
 type oldSite struct {
 	t         *testing.T
 	dir       string
@@ -35,7 +35,7 @@ type oldSite struct {
 
 func newOldSite(t *testing.T, servers int) *oldSite {
 	if *oldBinary == "" {
-		t.Skip("needs -nats-server: see the stage old_servers of .ci/run")
+		t.Skip("needs -nats-server: see the stage nats_versions of .ci/run")
 	}
 	s := &oldSite{t: t, dir: t.TempDir(), processes: make([]*exec.Cmd, servers),
 		routes: make(map[[2]int]*linktest.Link)}

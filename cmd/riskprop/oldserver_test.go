@@ -12,7 +12,7 @@ import (
 // -nats-server. One bank is absent.
 func TestOldServerMonth(t *testing.T) {
 	if *serverBinary == "" {
-		t.Skip("needs -nats-server: see the stage old_servers of .ci/run")
+		t.Skip("needs -nats-server: see the stage nats_versions of .ci/run")
 	}
 	t.Parallel()
 	script, err := filepath.Abs("testdata/oldserver.sh")
