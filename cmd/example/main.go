@@ -5,7 +5,7 @@
 //
 //	go run ./cmd/example -p all
 //
-// To run each in its own process, start nats-server -js, and then:
+// To run each in its own process, start nats-server -js -a 127.0.0.1, and then:
 //
 //	go run ./cmd/example -setup
 //	go run ./cmd/example -p alice &
@@ -78,7 +78,7 @@ func runOnServer(ctx context.Context, out io.Writer, o options) error {
 	}
 	nc, err := nats.Connect(cmp.Or(o.server, os.Getenv("NATS_URL"), nats.DefaultURL), nats.MaxReconnects(-1))
 	if err != nil {
-		return fmt.Errorf("%w: start nats-server -js, or set NATS_URL", err)
+		return fmt.Errorf("%w: start nats-server -js -a 127.0.0.1, or set NATS_URL", err)
 	}
 	defer nc.Close()
 	o.dir = cmp.Or(o.dir, "players")

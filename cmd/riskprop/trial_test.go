@@ -143,11 +143,11 @@ func TestTrialOfTheReadme(t *testing.T) {
 	if len(lines) != 4 {
 		t.Fatalf("the README has the commands %q", lines)
 	}
-	const server, audit = "nats-server -js", "riskprop audit -c trial/auditor"
+	const server, audit = "nats-server -js -a 127.0.0.1", "riskprop audit -c trial/auditor"
 	setup, alice := lines[0], lines[3]
 	port := clitest.FreePorts(t, 1)
 	s := newTerminal(t, fmt.Sprint("NATS_URL=127.0.0.1:", port))
-	s.start(fmt.Sprint(server, " -a 127.0.0.1 -p ", port))
+	s.start(fmt.Sprint(server, " -p ", port))
 	next := s.run(setup)
 	s.run("riskprop demo --setup second")
 

@@ -62,7 +62,7 @@ func serverCommands(address string) string {
 	if u, err := url.Parse(address); err == nil && u.Scheme == "nats" && u.Port() != "" && u.Port() != "4222" {
 		port = " --port " + u.Port()
 	}
-	return "nats-server -js" + port + " or riskprop server" + port
+	return "nats-server -js -a 127.0.0.1" + port + " or riskprop server" + port
 }
 
 // connectWithoutFolder connects with a temporary identity, so it needs no trial folder. If p has no
