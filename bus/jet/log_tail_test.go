@@ -184,8 +184,8 @@ func heartbeats(t *testing.T, s *site, party string) func() uint64 {
 }
 
 // Concurrent processes of one party each receive all records in order, without interrupting each
-// other. If two find the shared consumer unused, the second to subscribe misses the first records, and
-// resyncs at the next heartbeat.
+// other. If two find the shared consumer unused, the second to subscribe misses the first records,
+// and resyncs at the next heartbeat.
 func TestConcurrentReadersOfOneParty(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 3, 4, 5} {
