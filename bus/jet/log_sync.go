@@ -55,7 +55,7 @@ func (r *reader) reset(ctx context.Context) error {
 	if err := r.findOwnHead(ctx); err != nil {
 		return err
 	}
-	info, err := r.subscribe(ctx)
+	before, info, err := r.subscribe(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
 		if gone := l.checkNotTornDown(ctx); gone != nil {
 			return gone
@@ -65,7 +65,7 @@ func (r *reader) reset(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.end, err = r.endAfterReset(ctx, info); err != nil {
+	if r.end, err = r.endAfterReset(ctx, before, info); err != nil {
 		return err
 	}
 	l.outages.Over()
@@ -106,28 +106,29 @@ func (l *Log) recordCluster(info *jetstream.ClusterInfo) {
 }
 
 // subscribe moves the consumer to the last handled message and subscribes to its deliveries. It
-// returns the reply to the last reset.
+// returns the consumer's info from before and after the move.
 //
 // An unused consumer is moved first, or the server would send up to 32 MB from its old position. If
 // another process listens, delivery starts with the move, so the subscription must come first.
-func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetResponse, error) {
+func (r *reader) subscribe(ctx context.Context) (before, after *jetstream.ConsumerResetResponse, err error) {
 	// A member may not request the consumer's info directly. A reset to 0 returns the info without
 	// moving the consumer.
-	info, err := r.log.moveConsumer(ctx, 0)
-	if err == nil && isUnused(info) {
-		info, err = r.log.moveConsumer(ctx, max(r.last, 1))
+	before, err = r.log.moveConsumer(ctx, 0)
+	after = before
+	if err == nil && isUnused(before) {
+		after, err = r.log.moveConsumer(ctx, max(r.last, 1))
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	r.answered = true
 	if r.sub, err = r.log.subscribeDeliveries(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if isUnused(info) {
-		return info, nil
+	if !isUnused(after) {
+		after, err = r.log.moveConsumer(ctx, max(r.last, 1))
 	}
-	return r.log.moveConsumer(ctx, max(r.last, 1))
+	return before, after, err
 }
 
 // isUnused reports whether the consumer has no subscriber, and has sent nothing since its reset.
@@ -135,23 +136,30 @@ func isUnused(info *jetstream.ConsumerResetResponse) bool {
 	return !info.PushBound && info.Delivered.Last == nil
 }
 
-// endAfterReset returns the number of messages in the log, given the reply from subscribe.
+// showsEmptyLog reports whether the consumer was reset to the start of the log, has sent nothing
+// since, and has nothing to send. The server reads the last two facts under one lock.
+func showsEmptyLog(info *jetstream.ConsumerResetResponse) bool {
+	return info.ResetSeq == 1 && info.Delivered.Last == nil && info.NumPending == 0
+}
+
+// endAfterReset returns the number of messages in the log, given the results of subscribe.
 //
-// The reply does not count messages that the server has sent since the reset, so it is exact only
-// for an unused consumer. A low count is harmless if it includes a message that the reader must
-// wait for, because every delivery says how many more there are.
-func (r *reader) endAfterReset(ctx context.Context, info *jetstream.ConsumerResetResponse) (uint64, error) {
-	end := max(r.last, 1) - 1 + info.NumPending
-	switch {
-	case info.NumPending > 0 && end >= r.after:
+// A reset's reply does not count the messages that the server has sent since the reset. A low count
+// is harmless if the reader must still wait for a message, since each delivery has the true count.
+//
+// A reset by another process can erase the time of the last delivery from a reply. An empty log
+// must therefore show in both replies, the first of which has the consumer's own position.
+func (r *reader) endAfterReset(ctx context.Context, before, after *jetstream.ConsumerResetResponse) (uint64, error) {
+	if end := max(r.last, 1) - 1 + after.NumPending; after.NumPending > 0 && end >= r.after {
 		return end, nil
-	case !isUnused(info):
+	}
+	if !showsEmptyLog(before) || !showsEmptyLog(after) {
 		return r.awaitEnd(ctx)
 	}
 	// No delivery will confirm the subscription, so check that the server has not denied it.
 	r.log.barrier(ctx)
 	r.log.guard.handleViolation(r.log.nc.LastError())
-	return end, contextError(ctx)
+	return 0, contextError(ctx)
 }
 
 // awaitEnd returns the log's end according to the next delivery, which stays in the queue.

@@ -1,6 +1,7 @@
 package jet_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net"
@@ -12,8 +13,9 @@ import (
 	"riskprop/bus/jet"
 )
 
-// hastyServer is a server whose replies to consumer resets count no pending heads. A real server
-// gives such a reply if it has sent all heads to a listening process first.
+// hastyServer is a server whose replies to consumer resets count no pending heads, and show no
+// delivery. A real server gives such a reply if it has sent all heads to a listening process first,
+// and a third process has then reset the consumer.
 type hastyServer struct{ jet.InProcess }
 
 func (s hastyServer) InProcessConn() (net.Conn, error) {
@@ -30,7 +32,7 @@ func (c hastyConn) Read(p []byte) (int, error) {
 	for _, at := range numPending.FindAllSubmatchIndex(p[:n], -1) {
 		copy(p[at[2]:], fmt.Sprintf("%*d", at[3]-at[2], 0))
 	}
-	return n, err
+	return copy(p, bytes.ReplaceAll(p[:n], []byte("last_active"), []byte("left_unread"))), err
 }
 
 // A reader finds the log's end although another process of its party takes the pending heads.
@@ -72,5 +74,23 @@ func TestEndIsFoundBesideAnotherReader(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A command reads the log several times, so reading an empty log must not wait for heartbeats,
+// even if another process of the party listens.
+func TestEmptyLogIsReadAtOnce(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	beats := heartbeats(t, s, "twin")
+	log := s.handle(t, s.connect(t, "twin"), jet.Config{Stream: stream, Party: "twin", Auditor: true})
+	const reads = 10
+	for range reads {
+		if n := countHeads(t, log, bus.Heads); n != 0 {
+			t.Fatalf("read %d heads", n)
+		}
+	}
+	if n := beats(); n >= reads {
+		t.Errorf("%d reads took %d heartbeats", reads, n)
 	}
 }
