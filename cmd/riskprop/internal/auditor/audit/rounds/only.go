@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
-	"strings"
 
 	"riskprop/party/audit"
 	"riskprop/party/session"
@@ -50,9 +48,8 @@ type Only struct {
 	held    []audit.Event
 	inStage bool // the held events belong to the selected stage
 
-	found  bool
-	last   int      // the highest round so far
-	phases []string // the phases so far, in order
+	found bool
+	last  int // the highest round so far
 }
 
 // Selects reports whether e, the event being forwarded, belongs to a selected round.
@@ -73,9 +70,6 @@ func (o *Only) Begin(s *session.Description) {
 // Event implements audit.View.
 func (o *Only) Event(e audit.Event) {
 	o.last = max(o.last, e.Round)
-	if !slices.Contains(o.phases, e.Phase) {
-		o.phases = append(o.phases, e.Phase)
-	}
 	if o.Rounds.numeric || o.Selects(e) {
 		o.forward(e)
 	} else {
@@ -117,9 +111,8 @@ func (o *Only) Err() error {
 	switch {
 	case o.Rounds.IsZero() || o.found:
 		return nil
-	case o.Rounds.numeric || o.phases == nil:
+	case o.Rounds.numeric:
 		return fmt.Errorf("there is no round %s: the last one is %d (omit --round to list them)", o.Rounds.text, o.last)
 	}
-	return fmt.Errorf("there is no round or phase %q: the phases are %s (omit --round to list the rounds)",
-		o.Rounds.text, strings.Join(o.phases, ", "))
+	return fmt.Errorf("the replay reached no round or phase named %q (omit --round to list them)", o.Rounds.text)
 }
