@@ -183,6 +183,7 @@ type Log struct {
 	clustered    atomic.Bool               // Tail has found the log on a cluster
 	unreplicated atomic.Bool               // the log is in a cluster but has only one replica
 	lastReceived atomic.Pointer[time.Time] // time of Tail's latest message from the server, or nil
+	foundEmpty   atomic.Pointer[time.Time] // when Tail last proved that the log is empty, or nil
 	// behind is non-nil while one of this party's heads is overdue in the common stream. It holds
 	// the time at which the wait for that head began.
 	behind atomic.Pointer[time.Time]

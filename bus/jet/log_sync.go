@@ -136,9 +136,9 @@ func isUnused(info *jetstream.ConsumerResetResponse) bool {
 	return !info.PushBound && info.Delivered.Last == nil
 }
 
-// showsEmptyLog reports whether the consumer was reset to the start of the log, has sent nothing
-// since, and has nothing to send. The server reads the last two facts under one lock.
-func showsEmptyLog(info *jetstream.ConsumerResetResponse) bool {
+// looksEmpty reports whether the consumer was reset to the start of the log, and shows neither a
+// sent nor a pending message.
+func looksEmpty(info *jetstream.ConsumerResetResponse) bool {
 	return info.ResetSeq == 1 && info.Delivered.Last == nil && info.NumPending == 0
 }
 
@@ -147,18 +147,30 @@ func showsEmptyLog(info *jetstream.ConsumerResetResponse) bool {
 // A reset's reply does not count the messages that the server has sent since the reset. A low count
 // is harmless if the reader must still wait for a message, since each delivery has the true count.
 //
-// A reset by another process can erase the time of the last delivery from a reply. An empty log
-// must therefore show in both replies, the first of which has the consumer's own position.
+// While a process listens, the reply cannot prove that the log is empty, because another process's
+// reset can erase every trace of a delivery from it. That takes heartbeats. Their answer is reused
+// for maxSilence if the replies agree, since a command reads the log several times.
 func (r *reader) endAfterReset(ctx context.Context, before, after *jetstream.ConsumerResetResponse) (uint64, error) {
+	l := r.log
 	if end := max(r.last, 1) - 1 + after.NumPending; after.NumPending > 0 && end >= r.after {
 		return end, nil
 	}
-	if !showsEmptyLog(before) || !showsEmptyLog(after) {
-		return r.awaitEnd(ctx)
+	empty := looksEmpty(before) && looksEmpty(after)
+	proven := l.foundEmpty.Load()
+	switch {
+	case empty && isUnused(before) && isUnused(after):
+		l.foundEmpty.Store(new(time.Now()))
+	case empty && proven != nil && time.Since(*proven) < maxSilence:
+	default:
+		end, err := r.awaitEnd(ctx)
+		if err == nil && end == 0 {
+			l.foundEmpty.Store(new(time.Now()))
+		}
+		return end, err
 	}
 	// No delivery will confirm the subscription, so check that the server has not denied it.
-	r.log.barrier(ctx)
-	r.log.guard.handleViolation(r.log.nc.LastError())
+	l.barrier(ctx)
+	l.guard.handleViolation(l.nc.LastError())
 	return 0, contextError(ctx)
 }
 

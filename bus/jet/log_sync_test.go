@@ -13,9 +13,9 @@ import (
 	"riskprop/bus/jet"
 )
 
-// hastyServer is a server whose replies to consumer resets count no pending heads, and show no
-// delivery. A real server gives such a reply if it has sent all heads to a listening process first,
-// and a third process has then reset the consumer.
+// hastyServer is a server whose replies to consumer resets all look as if the log were empty. A
+// real server gives such a reply if it sends all heads to a listening process first, while further
+// processes reset the consumer.
 type hastyServer struct{ jet.InProcess }
 
 func (s hastyServer) InProcessConn() (net.Conn, error) {
@@ -25,12 +25,17 @@ func (s hastyServer) InProcessConn() (net.Conn, error) {
 
 type hastyConn struct{ net.Conn }
 
-var numPending = regexp.MustCompile(`"num_pending":(\d+)`)
+var (
+	numPending = regexp.MustCompile(`"num_pending":(\d+)`)
+	resetSeq   = regexp.MustCompile(`"reset_seq":(\d+)`)
+)
 
 func (c hastyConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	for _, at := range numPending.FindAllSubmatchIndex(p[:n], -1) {
-		copy(p[at[2]:], fmt.Sprintf("%*d", at[3]-at[2], 0))
+	for field, value := range map[*regexp.Regexp]int{numPending: 0, resetSeq: 1} {
+		for _, at := range field.FindAllSubmatchIndex(p[:n], -1) {
+			copy(p[at[2]:], fmt.Sprintf("%*d", at[3]-at[2], value))
+		}
 	}
 	return copy(p, bytes.ReplaceAll(p[:n], []byte("last_active"), []byte("left_unread"))), err
 }
@@ -77,9 +82,9 @@ func TestEndIsFoundBesideAnotherReader(t *testing.T) {
 	}
 }
 
-// A command reads the log several times, so reading an empty log must not wait for heartbeats,
-// even if another process of the party listens.
-func TestEmptyLogIsReadAtOnce(t *testing.T) {
+// A command reads the log several times, so not every read of an empty log may wait for
+// heartbeats, even if another process of the party listens.
+func TestEmptyLogIsProvenOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	beats := heartbeats(t, s, "twin")
@@ -92,5 +97,11 @@ func TestEmptyLogIsReadAtOnce(t *testing.T) {
 	}
 	if n := beats(); n >= reads {
 		t.Errorf("%d reads took %d heartbeats", reads, n)
+	}
+	writer := s.open(t)
+	write(t, writer, 1, 1)
+	tail(t, writer).expect(t, 1, 1)
+	if n := countHeads(t, log, bus.Heads); n != 1 {
+		t.Errorf("read %d heads after the first was written", n)
 	}
 }
