@@ -133,11 +133,17 @@ func (d *dialer) open(address string) error {
 		return d.last.err
 	}
 	d.mu.Lock()
-	defer d.mu.Unlock()
 	if d.ctx != nil {
 		d.stop = append(d.stop, context.AfterFunc(d.ctx, d.last.close))
 	}
-	return nil
+	d.mu.Unlock()
+	if d.scheme == "nats" {
+		d.last.err = d.last.greet()
+	}
+	if d.last.err != nil {
+		d.last.close()
+	}
+	return d.last.err
 }
 
 // drainedConn ignores write errors caused by the server closing the connection, so that Read

@@ -78,22 +78,32 @@ func (c *greetedConn) readGreeting() error {
 	return nil
 }
 
-// handshake reads the server's plain-text INFO line, and leaves TLS to the client library. If a
-// tls:// server sends no line within greetingWait, handshake performs the TLS handshake itself.
-func (l *link) handshake(scheme string, config *tls.Config) error {
-	l.greeted = &greetedConn{Conn: l.conn, r: bufio.NewReaderSize(l.conn, maxGreeting), plain: scheme == "nats"}
+// handshake waits up to greetingWait for a tls:// server's plain-text INFO line. If the line
+// arrives, handshake reads it and leaves TLS to the client library. Otherwise it performs the TLS
+// handshake itself.
+func (l *link) handshake(config *tls.Config) error {
+	l.greeted = &greetedConn{Conn: l.conn, r: bufio.NewReaderSize(l.conn, maxGreeting)}
 	l.conn = l.greeted
 	_ = l.conn.SetDeadline(time.Now().Add(greetingWait)) // if this fails, the read below fails too
 	_, err := l.greeted.r.Peek(1)
 	_ = l.conn.SetDeadline(time.Now().Add(dialTimeout))
 	switch {
-	case err == nil:
-	case !errors.Is(err, os.ErrDeadlineExceeded):
-		return err
-	case scheme == "tls":
+	case errors.Is(err, os.ErrDeadlineExceeded):
 		return l.secure(config)
+	case err != nil:
+		return err
 	}
 	return l.greeted.readGreeting()
+}
+
+// greet reads a nats:// server's INFO line, which need not offer TLS.
+func (l *link) greet() error {
+	l.greeted = &greetedConn{Conn: l.conn, r: bufio.NewReaderSize(l.conn, maxGreeting), plain: true}
+	l.conn = l.greeted
+	_ = l.conn.SetDeadline(time.Now().Add(dialTimeout)) // if this fails, the read below fails too
+	err := l.greeted.readGreeting()
+	_ = l.conn.SetDeadline(time.Now().Add(2 * dialTimeout)) // for a TLS handshake; the client library sets its own
+	return err
 }
 
 // secure performs the TLS handshake.

@@ -113,9 +113,9 @@ func (t target) open(ctx context.Context, proxy *url.URL) (l link) {
 		l.raw, l.err = t.proxy.tunnel(ctx, proxy, t.address)
 	}
 	l.conn = l.raw
-	if l.err == nil && t.scheme != "wss" {
+	if l.err == nil && t.scheme == "tls" {
 		stop := context.AfterFunc(ctx, l.close)
-		l.err = l.handshake(t.scheme, t.config)
+		l.err = l.handshake(t.config)
 		if !stop() {
 			l.err = ctx.Err()
 		}
@@ -170,10 +170,7 @@ func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	l := t.reach(ctx)
 	defer l.close()
 	route := Route{Proxy: l.proxy, Bypassed: l.bypassed, Connected: l.raw != nil}
-	if route.Connected && scheme == "nats" { // Dial explains a missing or invalid greeting
-		return route, nil
-	}
-	if l.err != nil {
+	if l.err != nil || scheme == "nats" {
 		return route, l.err
 	}
 	if l.tls == nil {
