@@ -43,6 +43,20 @@ func serveTCP(t *testing.T, handle func(net.Conn)) string {
 	return l.Addr().String()
 }
 
+// newCertificate returns a new CA in PEM, and its certificate for 127.0.0.1, valid from begin.
+func newCertificate(t *testing.T, begin time.Time) ([]byte, tls.Certificate) {
+	t.Helper()
+	ca, certificates, err := certificate.Development([]string{"127.0.0.1"}, begin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := tls.X509KeyPair(certificates[0].Cert, certificates[0].Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ca, pair
+}
+
 // Dial's error names each server and explains why connecting to it failed.
 func TestDialExplainsErrors(t *testing.T) {
 	t.Parallel()
@@ -51,14 +65,7 @@ func TestDialExplainsErrors(t *testing.T) {
 	plain := servertest.New(t, 1, false, "alice")
 	plain.StartAll(t)
 	url := s.URLs()[0]
-	otherCA, certificates, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair, err := tls.X509KeyPair(certificates[0].Cert, certificates[0].Key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	otherCA, pair := newCertificate(t, time.Now())
 	old := "tls://" + serveTCP(t, func(conn net.Conn) { // speaks the NATS protocol with TLS 1.2
 		fmt.Fprint(conn, `INFO {"tls_required":true,"headers":true,"max_payload":1000,"nonce":"x"}`+"\r\n")
 		_ = tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair},
@@ -151,14 +158,7 @@ func TestDialExplainsErrors(t *testing.T) {
 func TestCertificateEnd(t *testing.T) {
 	t.Parallel()
 	begin := time.Now().AddDate(-2, 0, 0).Truncate(time.Second)
-	ca, certificates, err := certificate.Development([]string{"127.0.0.1"}, begin)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair, err := tls.X509KeyPair(certificates[0].Cert, certificates[0].Key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca, pair := newCertificate(t, begin)
 	server := "tls://" + serveTCP(t, func(conn net.Conn) {
 		fmt.Fprint(conn, `INFO {"tls_required":true,"headers":true,"max_payload":1000,"nonce":"x"}`+"\r\n")
 		_ = tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair}}).Handshake()

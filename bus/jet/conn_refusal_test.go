@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/bus/certificate"
 	"riskprop/bus/jet"
 	"riskprop/bus/serverconf/servertest"
 )
@@ -23,14 +22,7 @@ import (
 // ErrNoTLS.
 func TestDialInterrupted(t *testing.T) {
 	t.Parallel()
-	ca, certificates, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair, err := tls.X509KeyPair(certificates[0].Cert, certificates[0].Key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca, pair := newCertificate(t, time.Now())
 	secure := func(conn net.Conn, auth tls.ClientAuthType) net.Conn {
 		return tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: auth})
 	}

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/bus/certificate"
 	"riskprop/bus/jet"
 )
 
@@ -53,14 +52,7 @@ func (c bufferedConn) Read(p []byte) (int, error) { return c.r.Read(p) }
 func TestPlainAddressUsesTLSIfRequired(t *testing.T) {
 	t.Parallel()
 	issue := func() ([]byte, *tls.Config) {
-		ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
-		pair, err := tls.X509KeyPair(pairs[0].Cert, pairs[0].Key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		ca, pair := newCertificate(t, time.Now())
 		return ca, &tls.Config{Certificates: []tls.Certificate{pair}}
 	}
 	ca, trusted := issue()
