@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -67,8 +66,7 @@ func TestConfigsScript(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), clitest.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", filepath.Join(copyConfigs(t, port), "run.sh"), work)
-	binary := build(t)
-	cmd.Env = append(os.Environ(), "RISKPROP="+binary, "DATA="+data,
+	cmd.Env = append(os.Environ(), "RISKPROP="+build(t), "DATA="+data,
 		fmt.Sprintf("SERVER_FLAGS=--port %d --monitor-port %d --route-port %d", port, port+1, port+2))
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // lets the script stop its children
 	cmd.WaitDelay = 20 * time.Second
@@ -81,56 +79,6 @@ func TestConfigsScript(t *testing.T) {
 	}
 	compareWithPlain(t, work, data)
 	checkNoSecrets(t, work, out)
-	checkKeyCommands(t, binary, work)
-}
-
-// checkKeyCommands restarts the server from run.sh, generates a key for version 2 sessions, and
-// shows, exports and imports a key share. Importing with the wrong passphrase or at another bank
-// must fail.
-func checkKeyCommands(t *testing.T, binary, work string) {
-	t.Helper()
-	server := exec.Command(binary, "server", "--config", filepath.Join(work, "nats", "nats-1.conf"))
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		_ = server.Process.Signal(os.Interrupt) // an early server exit already fails the commands below
-		_ = server.Wait()
-	}()
-	for name, text := range map[string]string{"passphrase": "correct horse\n", "wrong": "battery\n"} {
-		if err := os.WriteFile(filepath.Join(work, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	run := func(status int, want string, args ...string) {
-		t.Helper()
-		cmd := exec.Command(binary, args...)
-		cmd.Dir = work
-		out, err := cmd.CombinedOutput()
-		if got := cmd.ProcessState.ExitCode(); got != status || !strings.Contains(string(out), want) {
-			t.Errorf("%v: status %d, %v, want %d and %q:\n%s", args, got, err, status, want, out)
-		}
-	}
-	var parties sync.WaitGroup
-	for _, bank := range []string{"alice", "bob", "charlie"} {
-		parties.Go(func() { run(0, "keys-2026", "party", "--config", bank+".yaml", "--session", "keygen.yaml") })
-	}
-	parties.Wait()
-	key := []string{"--config", "alice.yaml", "--session", "keygen.yaml"}
-	run(0, "[alice bob charlie], any 2 of which can decrypt", append([]string{"key", "show"}, key...)...)
-	run(1, "pass the session file of key generation keys-2026", "key", "show", "--config", "alice.yaml", "--session",
-		"version-2.yaml@2026-11")
-	export := append([]string{"key", "export"}, key...)
-	run(0, "Wrote the share of alice", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)
-	run(1, "will not be overwritten", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)
-	run(1, "alice.age", "key", "import", "--config", "alice.yaml", "--in", "alice.age", "--passphrase-file", "wrong")
-	run(1, "is the share of alice", "key", "import", "--config", "bob.yaml", "--in", "alice.age", "--passphrase-file", "passphrase")
-	run(0, "Wrote alice's share", "key", "import", "--config", "alice.yaml", "--in", "alice.age", "--passphrase-file", "passphrase")
-	for path, want := range map[string]fs.FileMode{"alice.age": 0o600, "keys/alice/keys-2026.age": 0o600, "keys/alice": 0o700} {
-		if info, err := os.Stat(filepath.Join(work, path)); err != nil || info.Mode().Perm() != want {
-			t.Errorf("%s: %v, %v", path, info, err)
-		}
-	}
 }
 
 // compareWithPlain checks every bank's scores against the plaintext computation.

@@ -47,7 +47,7 @@ func offlinePartyArgs(t *testing.T) []string {
 	s.Mkdir("metrics")
 	s.Write("charlie/data/transactions.csv", "id_source,bank_source,id_destination,bank_destination,amount\n")
 	s.Configure("charlie", "metrics_folder: metrics")
-	s.Write("run.yaml", "version: 1\nkind: propagate\nsession: run\nkey_session: keys\nperiods: 2\niterations: 2\ndelta: 0.5\n"+
+	s.Write("run.yaml", "version: 4\nkind: propagate\nsession: run\nperiods: 2\niterations: 2\ndelta: 0.5\n"+
 		"rules: reference\ndeadline: "+time.Now().Add(time.Hour).UTC().Format(time.RFC3339)+"\n")
 	return []string{"party", "--config=charlie.yaml", "--session=run.yaml"}
 }

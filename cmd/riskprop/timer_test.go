@@ -26,7 +26,7 @@ func TestTimerFiresUntilTheDeadline(t *testing.T) {
 	t.Parallel()
 	submatch(t, timerFile, `^OnBootSec=(.+)`)
 	last := submatch(t, timerFile, `^OnCalendar=\*-\*-05\.\.(\d+) 04:00$`)
-	for _, template := range []string{"monthly.yaml", "neighbourhood.yaml", "version-2.yaml"} {
+	for _, template := range []string{"monthly.yaml", "neighbourhood.yaml"} {
 		if days := submatch(t, filepath.Join(configsFolder, template), `^deadline: (\d+)d after MONTH`); days != last {
 			t.Errorf("%s waits for %s days, and the timer fires until day %s", template, days, last)
 		}
@@ -69,8 +69,8 @@ func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 		{monthly, "2026-11-11 04:00", "", ""},
 		{monthly, "2026-11-30 04:00", "", ""},
 		{"monthly.yaml@2026-10", "2026-12-01 10:00", "2026-12-01 11:00", "0"},
-		{"keygen.yaml", "2026-12-02 10:00", "2026-12-02 11:00", "0"},
-		{"keygen.yaml", "2026-12-06 10:00", "2026-12-06 11:00", "0"},
+		{"run-2026-q4.yaml", "2026-12-02 10:00", "2026-12-02 11:00", "0"},
+		{"run-2026-q4.yaml", "2026-12-06 10:00", "2026-12-06 11:00", "0"},
 		{monthly, "2026-12-22 10:00", "2027-01-02 00:00", "3"}, // runs past the template's deadline
 		{monthly, "2027-01-05 04:00", "2027-01-06 00:00", "3"},
 		{monthly, "2027-01-06 04:00", "", ""},

@@ -1,7 +1,7 @@
 # A month of four banks in a shared account on $SERVER. Bank d is absent. See TestOldServerMonth.
 set -eux
 cat >template.yaml <<END
-version: 3
+version: 4
 kind: propagate
 session: run-MONTH
 covers: MONTH
