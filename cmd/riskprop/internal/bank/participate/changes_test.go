@@ -2,9 +2,9 @@ package participate_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 
@@ -40,67 +40,24 @@ func inKeygen(e node.Event) bool { return e.Round == 2 }
 
 func atScores(e node.Event) bool { return e.Plan.Phase == propagate.Encryption }
 
-// downgradeRecord removes the fields that release 0.3.0 does not write from alice's monthly.json.
-func (l *league) downgradeRecord(name string) {
-	l.t.Helper()
-	path := "alice/data/" + name + "/alice/monthly.json"
-	record := decoded[map[string]json.RawMessage](l.t, l.read(path))
-	for _, key := range []string{"codes", "visible", "attempt", "announced"} {
-		delete(record, key)
-	}
-	text, err := json.Marshal(record)
-	clitest.Check(l.t, err)
-	l.write(path, string(text))
-}
-
-// With invitation format 1, a month has only one attempt. If a bank hides its reports during it, no
-// scores are sent until the setting is restored.
-func TestHidingReportsBlocksTheOnlyAttempt(t *testing.T) {
+// A bank that tries to hide its reports during an attempt sends no scores, even if it misspells the
+// setting.
+func TestMisspelledReportsSettingBlocksScores(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	const hidden, visible = "reports: hidden", "reports: visible"
-	l := newLeague(t, "--format=1")
+	const name, visible, misspelled = "2025-01", "reports: visible", "reports: hiden"
+	l := newLeague(t)
 	l.serve()
 	l.edit("alice/config.yaml", "learn: false", "learn: true")
-	l.edit("alice/config.yaml", hidden, visible)
-	l.label(reportsOf(0, 5, "2025-01-10"))
-	for _, c := range []struct {
-		name, month, setting string
-		before               func(l *league, month string)
-	}{
-		{"a misspelled setting", "2025-01", "reports: hiden", func(*league, string) {}},
-		{"prepared by 0.3.0", "2025-02", hidden, func(l *league, month string) {
-			l.untilSession(month)
-			l.downgradeRecord(month)
-		}},
-		{"begun by 0.3.0", "2025-03", hidden, func(l *league, month string) {
-			l.runWith(month, inKeygen, func(stop func()) { stop() })
-			l.downgradeRecord(month)
-		}},
-	} {
-		l.step(c.name, func(t *testing.T, l *league) {
-			l.label(reportsOf(0, 5, c.month+"-10"))
-			l.export(c.month, 28, founders()...)
-			others := l.startAll(c.month, "bob", "charlie")
-			c.before(l, c.month)
-			o := l.runWith(c.month, atScores, func(func()) { l.edit("alice/config.yaml", visible, c.setting) })
-			if o.State != "failed" {
-				t.Fatalf("%+v", o)
-			}
-			l.wantSent(c.month)
-			l.edit("alice/config.yaml", c.setting, visible)
-			l.finish("run-"+c.month, append(others, l.start("alice", c.month))...)
-		})
+	l.edit("alice/config.yaml", "reports: hidden", visible)
+	l.label(reportsOf(0, 5, name+"-10"))
+	l.export(name, 28, founders()...)
+	l.startAll(name, "bob", "charlie")
+	o := l.runWith(name, atScores, func(func()) { l.edit("alice/config.yaml", visible, misspelled) })
+	if o.State != "failed" || !strings.Contains(o.Reason, "reports") {
+		t.Fatalf("%+v", o)
 	}
-	l.step("begun by 0.3.0 with hidden reports", func(t *testing.T, l *league) {
-		const name = "2025-04"
-		l.edit("alice/config.yaml", visible, hidden)
-		l.export(name, 28, founders()...)
-		others := l.startAll(name, "bob", "charlie")
-		l.runWith(name, inKeygen, func(stop func()) { stop() })
-		l.downgradeRecord(name)
-		l.finish("run-"+name, append(others, l.start("alice", name))...)
-	})
+	l.wantSent(name)
 }
 
 func TestFilesThatVanishDuringAnAttempt(t *testing.T) {
@@ -147,33 +104,24 @@ func TestFilesThatVanishDuringAnAttempt(t *testing.T) {
 func TestFailedAttemptStaysAuditable(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	const name = "2025-01"
-	for format, next := range map[string]string{"1": "run-2025-01-2", "2": "run-2025-01-try2"} {
-		t.Run("version "+format, func(t *testing.T) {
-			l := newLeague(t, "--format", format)
-			l.serve()
-			l.join(l.amend(name, "covers:", "max_unmatched: 0.01\ncovers:"), founders()...)
-			l.edit("alice/config.yaml", "scores:", "metrics_folder: metrics\nscores:")
-			l.write("alice/metrics/README", "")
-			l.export(name, 28, "bob", "charlie")
-			l.export(name, 8, "alice")
-			for _, c := range l.startAll(name, founders()...) {
-				c.ends(cli.StatusEnded, "failed")
-			}
-			l.wantMetric(`month_phase.*"spent"`, format == "1")
-			if open := l.month("alice", "2025-02").OpenBefore(); (open == nil) != (format == "1") {
-				t.Errorf("open: %q", open)
-			}
-			l.export(name, 28, "alice")
-			if format == "1" {
-				l.start("alice", name).ends(cli.StatusEnded, "failed")
-				l.export(name, 28, "alice")
-				l.join(l.invite("--repeat", name), founders()...)
-			}
-			l.finish(next, l.startAll(name, founders()...)...)
-			for _, session := range []string{"run-2025-01", next} {
-				l.mustRunAs("alice", "audit", "--as=alice", "--session", session)
-			}
-		})
+	const name, next = "2025-01", "run-2025-01-try2"
+	l := newLeague(t)
+	l.serve()
+	l.join(l.amend(name, "covers:", "max_unmatched: 0.01\ncovers:"), founders()...)
+	l.edit("alice/config.yaml", "scores:", "metrics_folder: metrics\nscores:")
+	l.write("alice/metrics/README", "")
+	l.export(name, 28, "bob", "charlie")
+	l.export(name, 8, "alice")
+	for _, c := range l.startAll(name, founders()...) {
+		c.ends(cli.StatusEnded, "failed")
+	}
+	l.wantMetric(`month_phase.*"spent"`, false)
+	if l.month("alice", "2025-02").OpenBefore() == nil {
+		t.Error("the month is no longer open")
+	}
+	l.export(name, 28, "alice")
+	l.finish(next, l.startAll(name, founders()...)...)
+	for _, session := range []string{"run-2025-01", next} {
+		l.mustRunAs("alice", "audit", "--as=alice", "--session", session)
 	}
 }

@@ -131,52 +131,48 @@ func TestRestoredBank(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name, labels, payments = "2025-01", "alice/labels.csv", "alice/exports/2025-01/payments.csv"
-	for _, format := range []string{"1", "2"} {
-		t.Run("version "+format, func(t *testing.T) {
-			l := newLeague(t, "--format", format)
-			l.serve()
-			l.edit("alice/config.yaml", "learn: false", "learn: true")
-			l.label(reportsOf(0, 5, name+"-10"))
-			l.export(name, 28, founders()...)
-			l.runTogether(name, founders()...)
-			const scores = "alice/scores/run-2025-01/scores.csv"
-			want := l.read(scores)
-			for _, c := range []struct {
-				input, added, other string
-				lost                []string
-				learns              bool // whether enough unreported accounts remain to train a model
-			}{
-				{labels, reportsOf(9, 9, name), "exports", nil, true},
-				{payments, "2025-01-05,,," + accountOf("alice", 1) + "," + bicOf("alice") + ",900,cash\n", "mapping",
-					[]string{"alice-2025-01-1.sent"}, true},
-				{labels, reportsOf(9, 15, name), "exports", // enough reports that removing them raises an alarm
-					[]string{"alice-2025-01-1.sent", "alice-propagate-run-2025-01.watermark"}, false},
-			} {
-				for _, lost := range append(c.lost, "data", "scores") {
-					l.remove("alice/" + lost)
+	l := newLeague(t)
+	l.serve()
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	l.label(reportsOf(0, 5, name+"-10"))
+	l.export(name, 28, founders()...)
+	l.runTogether(name, founders()...)
+	const scores = "alice/scores/run-2025-01/scores.csv"
+	want := l.read(scores)
+	for _, c := range []struct {
+		input, added, other string
+		lost                []string
+		learns              bool // whether enough unreported accounts remain to train a model
+	}{
+		{labels, reportsOf(9, 9, name), "exports", nil, true},
+		{payments, "2025-01-05,,," + accountOf("alice", 1) + "," + bicOf("alice") + ",900,cash\n", "mapping",
+			[]string{"alice-2025-01-1.sent"}, true},
+		{labels, reportsOf(9, 15, name), "exports", // enough reports that removing them raises an alarm
+			[]string{"alice-2025-01-1.sent", "alice-propagate-run-2025-01.watermark"}, false},
+	} {
+		for _, lost := range append(c.lost, "data", "scores") {
+			l.remove("alice/" + lost)
+		}
+		then := l.read(c.input)
+		l.write(c.input, then+c.added)
+		l.wantNoRecords(func() {
+			for range 2 {
+				reason := l.start("alice", name).ends(cli.StatusFailed, "failed").Reason
+				named := strings.Split(c.input, "/")[1]
+				if !strings.Contains(reason, named) || strings.Contains(reason, c.other) {
+					t.Errorf("it should name %s, and not %s: %s", named, c.other, reason)
 				}
-				then := l.read(c.input)
-				l.write(c.input, then+c.added)
-				l.wantNoRecords(func() {
-					for range 2 {
-						reason := l.start("alice", name).ends(cli.StatusFailed, "failed").Reason
-						named := strings.Split(c.input, "/")[1]
-						if !strings.Contains(reason, named) || strings.Contains(reason, c.other) {
-							t.Errorf("it should name %s, and not %s: %s", named, c.other, reason)
-						}
-						if strings.Contains(reason, "processor") != c.learns {
-							t.Errorf("it should mention the processor only for learned scores: %s", reason)
-						}
-					}
-				})
-				l.write(c.input, then)
-				l.finish("run-2025-01", l.start("alice", name))
-				kept, _ := filepath.Glob(l.path("alice/data/2025-01/*"))
-				if l.read(scores) != want || !slices.Equal(kept, []string{l.path("alice/data/2025-01/alice")}) {
-					t.Errorf("other scores, or the data are %q", kept)
+				if strings.Contains(reason, "processor") != c.learns {
+					t.Errorf("it should mention the processor only for learned scores: %s", reason)
 				}
 			}
 		})
+		l.write(c.input, then)
+		l.finish("run-2025-01", l.start("alice", name))
+		kept, _ := filepath.Glob(l.path("alice/data/2025-01/*"))
+		if l.read(scores) != want || !slices.Equal(kept, []string{l.path("alice/data/2025-01/alice")}) {
+			t.Errorf("other scores, or the data are %q", kept)
+		}
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
@@ -165,7 +164,7 @@ func TestFormerRosters(t *testing.T) {
 func TestForgedAndMismatchedReadyNotes(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
-	l := newLeague(t, "--format=1")
+	l := newLeague(t)
 	l.serve()
 	const month, id = "2025-01", "run-2025-01"
 	l.export(month, 4, founders()...)
@@ -181,17 +180,9 @@ func TestForgedAndMismatchedReadyNotes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	var ready schema.Note // charlie's ready note
-	err := bus.ReadAll(t.Context(), log, 0, schema.FirstHeads, func(r bus.Record) error {
-		event, err := schema.Open(r.Subject, r.Data, bob.Consortium.Roster())
-		if err == nil && event.Head.Note != nil && event.Head.Note.Topic == schema.NoteReady {
-			ready = *event.Head.Note
-		}
-		return err
-	})
-	if err != nil || ready.Topic != schema.NoteReady || ready.Name != id {
-		t.Fatalf("charlie has said %+v: %v", ready, err)
-	}
+	manifest, err := l.month("bob", month).Session.PropagateManifest(bob.Consortium, [32]byte{})
+	clitest.Check(t, err)
+	ready := schema.Note{Topic: schema.NoteReady, Name: id, Digest: client.Outline(manifest.Fields())}
 
 	// The forger has bob's server credentials but not his signing key.
 	forger, err := config.NewIdentity("bob", config.Member, strings.NewReader(strings.Repeat("other keys", 10)))
@@ -218,7 +209,7 @@ func TestForgedAndMismatchedReadyNotes(t *testing.T) {
 		l.awaitStanding(month, "differs", "bob")
 	}
 	say(bob.Identity, bob.Consortium.Roster(), ready)
-	l.awaitStanding(month, "starting", "alice", "charlie")
+	l.awaitStanding(month, "checked", "bob")
 	if sessions := l.sessions(); len(sessions) > 0 {
 		t.Fatalf("%+v has begun", sessions)
 	}

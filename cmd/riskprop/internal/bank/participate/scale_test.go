@@ -16,7 +16,7 @@ func TestMeanScoreScaling(t *testing.T) {
 	t.Parallel()
 	const (
 		month    = "2025-02"
-		unscaled = "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\nmethod: neighbourhood\n" +
+		unscaled = "version: 4\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\nmethod: neighbourhood\n" +
 			"covers: MONTH\n"
 	)
 	l := newLeagueWith(t, founders(), unscaled)

@@ -27,7 +27,7 @@ func TestTimerRunsOpenMonthsConcurrently(t *testing.T) {
 	l := newLeague(t)
 	l.serveStock()
 	earlier, last := monthsAgo(2), monthsAgo(1)
-	l.join(l.amend(earlier, "version: 4", "version: 3\ndeadline: 90d after MONTH"), founders()...)
+	l.join(l.amend(earlier, "covers:", "deadline: 90d after MONTH\ncovers:"), founders()...)
 	l.export(earlier, 28, "alice", "bob")
 	l.export(last, 28, founders()...)
 	address := fmt.Sprint("127.0.0.1:", clitest.FreePorts(t, 1))
@@ -60,9 +60,6 @@ func TestTimerRunsOpenMonthsConcurrently(t *testing.T) {
 	for _, c := range []*invocation{l.launch("charlie", "monthly", "--json"), alice, bob} {
 		if got := earlierOf(c); len(got) != 1 || got[0].Month != earlier || got[0].State != "done" {
 			t.Errorf("%+v", got)
-		}
-		if n := strings.Count(c.stderr, "version: 4"); n != 1 {
-			t.Errorf("%d warnings about session version 3, want one for all months:\n%s", n, c.stderr)
 		}
 	}
 	l.wantPlain(earlier, "run-"+earlier, founders()...)
