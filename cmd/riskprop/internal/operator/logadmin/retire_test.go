@@ -11,9 +11,11 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/partytest/long"
+	"riskprop/schema"
 )
 
 // "log retire" deletes a log only if its heads are saved, or with --force.
@@ -108,6 +110,34 @@ func TestRetireKeepsTheLogOfAnOpenRepeat(t *testing.T) {
 				t.Error("the log was not deleted")
 			}
 		})
+	}
+}
+
+// Releases up to 0.9.0 write a consent as a text note. Consenting again succeeds if that note says
+// the same, although its bytes differ.
+func TestConsentAfterATextNote(t *testing.T) {
+	t.Parallel()
+	p := newMonthlyLogs(t)
+	writeTextNote := func(name, text string) {
+		_, id := p.loadParty(name)
+		identity, err := id.Party()
+		p.must(err)
+		slot := client.NoteSlot("retire-"+p.log, name)
+		head := schema.Head{Abort: &schema.Abort{Reason: text}}
+		data, err := identity.SignNote(p.sessions.Consortium.Roster(), slot, head)
+		p.must(err)
+		p.must(p.openAs(name).Append(t.Context(), slot.Subject(), data))
+	}
+	writeTextNote("alice", "the log "+p.log+" may be deleted")
+	writeTextNote("bob", "the log OTHER may be deleted")
+	for name, want := range map[string]int{"alice": cli.StatusOK, "bob": cli.StatusFailed, "charlie": cli.StatusOK} {
+		if got := p.run("log", "retire", p.log, "--config="+name+".yaml"); got.Status != want {
+			t.Errorf("%s: %+v, want status %d", name, got, want)
+		}
+	}
+	got := p.run("log", "retire", p.log, "--config=oscar.yaml")
+	if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, ": bob must consent") {
+		t.Errorf("the operator should be missing only bob's consent: %+v", got)
 	}
 }
 

@@ -115,11 +115,11 @@ func TestServerRefusesWrites(t *testing.T) {
 	block := s.path(storedStreams + "RISK-PARTS-alice/msgs/1.blk")
 	s.must(os.Remove(block))
 	s.must(os.Symlink("/dev/full", block))
-	s.Write("keys.yaml", "version: 1\nkind: keygen\nsession: keys-2026\nkey_bits: 256\n")
+	s.Write("run.yaml", "version: 4\nkind: propagate\nsession: run\nkey_bits: 256\nperiods: 1\ndelta: [0.5]\n")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	party := &testbed.Trigger{Text: "no answer", Do: func() error { cancel(); return nil }}
-	cli.Run(ctx, s.resolveArgs("party", "--config=alice.yaml", "--session=keys.yaml"), party, io.Discard)
+	cli.Run(ctx, s.resolveArgs("party", "--config=alice.yaml", "--session=run.yaml"), party, io.Discard)
 	wantInOrder(t, party.Seen.String(), "nats-1", "disk")
 
 	for name, check := range map[string]string{"oscar": "writes", "alice": "publish"} {
