@@ -23,15 +23,9 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/audit"
-	"riskprop/party/client"
-	"riskprop/party/config"
-	"riskprop/party/ledger"
-	"riskprop/party/local"
 	"riskprop/party/partytest/long"
-	"riskprop/party/partytest/testbed"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
-	"riskprop/schema"
 )
 
 func TestMain(m *testing.M) { clitest.Main(m) }
@@ -283,24 +277,20 @@ func TestEveryRoundDescribesItself(t *testing.T) {
 		"propagate.flags": "flags", "propagate.release": "release", "propagate.masked": "masked",
 		"keygen.commit": "commit", "keygen.challenge": "challenge", "keygen.respond": "respond", "keygen.check": "check",
 	}
-	dir := t.TempDir()
-	five := filepath.Join(dir, "five.rplog")
-	clitest.MustRun(t, "gen", "--banks=5", "--accounts=50", "--transactions=100", "--out", filepath.Join(dir, "data"))
-	clitest.MustRun(t, "demo", "--key-bits=512", "--alert-share=0.2", "--iterations=1", "--evidence", five,
-		"--data", filepath.Join(dir, "data"), "--out", filepath.Join(dir, "out"))
 	view := descriptionChecker{t, make(map[string]bool)}
 	var protocols []int
 	for _, file := range []string{
 		root + "party/audit/testdata/without-bob.rplog",
+		"testdata/five-banks.rplog", // a key generation by release 0.9.0, with the round sieve-reduce
 		root + "cmd/riskprop/testdata/releases/v0.2.0/flow.rplog",
-		five,
+		root + "cmd/riskprop/testdata/releases/v0.3.0/invited/alice.rplog",
 		verifiedEvidence(t),
 	} {
 		report, err := audit.Verify(t.Context(), audit.Options{Files: []string{file}, Trace: audit.Trace{View: view}})
 		clitest.Check(t, err)
 		protocols = append(protocols, report.Protocol)
 	}
-	if !slices.Equal(protocols, []int{4, 5, 6, 7}) {
+	if !slices.Equal(protocols, []int{4, 5, 5, 6, 7}) {
 		t.Errorf("the protocols are %v", protocols)
 	}
 	for _, name := range roundTypes(t, "party", "party/keygen", "party/propagate") {
@@ -316,26 +306,13 @@ func TestEveryRoundDescribesItself(t *testing.T) {
 	}
 }
 
-// verifiedEvidence runs a session of version 4 with alerts, and returns its evidence file.
+// verifiedEvidence runs a session with alerts, and returns its evidence file.
 func verifiedEvidence(t *testing.T) string {
-	manifest, err := config.Parameters{KeyBits: 256, Threshold: 1, AlertShare: 0.5}.Propagate(1)
-	clitest.Check(t, err)
-	manifest.Version = schema.ManifestVersion4
-	banks := []string{"alice", "bob", "charlie"}
-	var ledgers []*ledger.Ledger
-	for _, bank := range banks {
-		l, err := ledger.Read(propagate.Rules(manifest), bank, banks,
-			ledger.File{Data: []byte(testbed.MonthAccounts)}, ledger.File{Data: []byte(testbed.MonthTransactions)})
-		clitest.Check(t, err)
-		ledgers = append(ledgers, l)
-	}
-	c, err := local.Start(t.Context(), banks, client.Hooks{})
-	clitest.Check(t, err)
-	defer c.Close()
-	_, err = c.Propagate(t.Context(), &manifest, nil, ledgers)
-	clitest.Check(t, err)
-	file := filepath.Join(t.TempDir(), "verified.rplog")
-	clitest.Check(t, c.WriteEvidence(t.Context(), file))
+	dir := t.TempDir()
+	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "verified.rplog")
+	clitest.MustRun(t, "gen", "--accounts=6", "--transactions=12", "--out", data)
+	clitest.MustRun(t, "demo", "--key-bits=256", "--alert-share=0.5", "--iterations=1", "--evidence", file,
+		"--data", data, "--out", filepath.Join(dir, "out"))
 	return file
 }
 
