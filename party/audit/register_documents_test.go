@@ -59,7 +59,7 @@ func (s *fixture) enlarged(t *testing.T) *config.Consortium {
 
 // writeInvitation writes an invitation with an edition for each consortium.
 func (s *fixture) writeInvitation(t *testing.T, editions ...*config.Consortium) string {
-	s.write("template.yaml", "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
+	s.write("template.yaml", "version: 4\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
 		"periods: 1\niterations: 1\ndelta: 0.8\ncovers: MONTH\n")
 	v := new(config.Invitation)
 	for _, c := range editions {

@@ -51,7 +51,7 @@ func (l identitySet) consortium(members string) *config.Consortium {
 // "month:members", such as "2025-01:abc".
 func (l identitySet) invite(editions ...string) *config.Consortium {
 	template := filepath.Join(l.TempDir(), "template.yaml")
-	l.check(os.WriteFile(template, []byte("version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
+	l.check(os.WriteFile(template, []byte("version: 4\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
 		"periods: 1\niterations: 1\ndelta: 0.8\ncovers: MONTH\nthreshold: 1\nstart_by: 2025-06-01T00:00:00Z\n"), 0o600))
 	v := new(config.Invitation)
 	for _, edition := range editions {
