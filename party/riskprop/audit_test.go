@@ -11,7 +11,6 @@ import (
 
 func TestProgramReplaysItsOwnRun(t *testing.T) {
 	s := startPlayers(t)
-	s.parameters.Version = 4
 	s.run("run")
 	bob := s.party("bob", "run")
 	before := *bob.Config

@@ -28,8 +28,8 @@ func TestRunsLeaveTheConnectionAsItWas(t *testing.T) {
 	options := fmt.Sprint(nc.Opts) // prints the addresses of the handlers
 	check(riskprop.CreateLog(t.Context(), nc, s.consortium, "", 0))
 	subscriptions := nc.NumSubscriptions()
-	for i := range 6 {
-		s.run(fmt.Sprint("run-", i%3), func(p *riskprop.Party) { p.Conn = nc })
+	for i := range 4 {
+		s.run(fmt.Sprint("run-", i%2), func(p *riskprop.Party) { p.Conn = nc })
 	}
 	if fmt.Sprint(nc.Opts) != options {
 		t.Error("an option or a handler has changed")

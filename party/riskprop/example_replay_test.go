@@ -6,21 +6,22 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"riskprop/party/audit"
 	"riskprop/party/riskprop"
 	"riskprop/party/session"
 )
 
-// printer is an audit.View that prints the sealed messages from alice to bob in a propagation.
+// printer is an audit.View that prints the sealed messages in which alice sends scores to bob.
 type printer struct{}
 
 func (printer) Begin(s *session.Description) { fmt.Println("session", s.ID) }
 func (printer) Stage(audit.Stage)            {}
 
 func (printer) Event(e audit.Event) {
-	if e.Protocol == "propagate" && e.From == "alice" && e.To == "bob" {
-		fmt.Println(e.Subject, e.Kind, e.Name)
+	if strings.HasPrefix(e.Name, "scores") && e.From == "alice" && e.To == "bob" {
+		fmt.Println(e.Name, e.Kind, e.Phase)
 	}
 }
 
@@ -55,10 +56,8 @@ func ExampleAudit_replay() {
 		log.Fatal(err) // on error, the printed events are unverified
 	}
 	// Output:
-	// session keygen
 	// session propagate
-	// risk.propagate.propagate.0.bob.alice.0 sealed agree
-	// risk.propagate.propagate.2.bob.alice.0 sealed scores.0.0
-	// risk.propagate.propagate.3.bob.alice.0 sealed scores.0.1
-	// risk.propagate.propagate.4.bob.alice.0 sealed scores.0.2
+	// scores.0.0 sealed encryption
+	// scores.0.1 sealed scores
+	// scores.0.2 sealed scores
 }

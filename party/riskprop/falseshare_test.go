@@ -60,13 +60,19 @@ func TestFailedVerificationIsFinal(t *testing.T) {
 	for _, round := range []string{"moduli", "check"} {
 		b := newBanks(t)
 		wait := b.startLying(t, round)
+		verdicts := make(map[string]party.Verdict)
 		for call := range 2 {
 			ended := b.runParties(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil)
 			for name, a := range ended {
 				o := a.run.outcome
-				if !o.Verdict.Ended() || o.Culprit != "" || !strings.Contains(o.Reason, "sent false values") {
+				unfitOrAborted := o.Verdict == party.VerdictUnfit || o.Verdict == party.VerdictAborted
+				if !unfitOrAborted || o.Culprit != "" || !strings.Contains(o.Reason, "sent false values") {
 					t.Errorf("%s, %s, call %d: %+v", round, name, call, o)
 				}
+				if call > 0 && o.Verdict != verdicts[name] {
+					t.Errorf("%s, %s: first %s, then %s", round, name, verdicts[name], o.Verdict)
+				}
+				verdicts[name] = o.Verdict
 			}
 		}
 		wait()

@@ -53,7 +53,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		"Parameters.Session": func(p *riskprop.Party) { p.Session = &config.Session{Version: 3, ID: "run"} },
 		"../run":             func(p *riskprop.Party) { p.Session.ID = "../run" },
 		"Version":            func(p *riskprop.Party) { p.Session.Version = 2 },
-		"Kind":               func(p *riskprop.Party) { p.Session.Kind = "keygen" },
+		"kind is other":      func(p *riskprop.Party) { p.Session.Kind = "other" },
 		"Grace":              func(p *riskprop.Party) { p.Session.Grace = -1 },
 		"MeanScore":          func(p *riskprop.Party) { p.Session.MeanScore = math.NaN() },
 		"omit charlie":       func(p *riskprop.Party) { p.Session.Ceilings = map[string]int{"alice": 9, "bob": 9} },

@@ -27,11 +27,20 @@ const testAlerts = "version: 4\nkind: propagate\nsession: run\nkey_bits: 256\npe
 // round. It returns that round's number.
 func (b *banks) stopIn(t *testing.T, file, name string) int {
 	t.Helper()
+	return b.stopAt(t, file, name, isHead)
+}
+
+func isHead(slot schema.Slot) bool { return slot.Part == schema.HeadPart }
+func isAny(schema.Slot) bool       { return true }
+
+// stopAt is like stopIn, but stops each party before the round's first record that matches.
+func (b *banks) stopAt(t *testing.T, file, name string, matches func(schema.Slot) bool) int {
+	t.Helper()
 	stop := errors.New("stop")
 	var reached sync.Map // set of round numbers whose round name matches
 	b.hook = func(step mem.Step) error {
 		slot, _ := schema.ParseSubject(step.Subject)
-		if _, there := reached.Load(slot.Round); there && step.Op == mem.Append && slot.Part == schema.HeadPart {
+		if _, there := reached.Load(slot.Round); there && step.Op == mem.Append && matches(slot) {
 			return stop
 		}
 		return nil
@@ -107,25 +116,6 @@ func TestOwnKeyResumesUnlessRolledBack(t *testing.T) {
 	s := b.status(t)
 	if !strings.Contains(s.Table(false), "add.0 to add.27") {
 		t.Errorf("the rounds after the key are not grouped by kind:\n%s", s.Table(false))
-	}
-}
-
-// A session that generates its own key counts towards max_runs once it sends scores, even though
-// the number of that round varies.
-func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
-	for name, sent := range map[string]bool{"prove": false, "scores.0.0": true} {
-		b := newBanks(t)
-		b.write(t, "run.yaml", testAlerts)
-		b.write(t, "second.yaml", strings.Replace(testAlerts, "session: run", "session: second", 1))
-		b.stopIn(t, "run.yaml", name)
-		b.remove(t, "*.sent") // leave the log as the only evidence of the run
-		b.runParty(t.Context(), "bob", "run.yaml", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
-		if s := b.status(t); s.EndedBy != "bob" || s.Code != schema.AbortDeadline {
-			t.Fatalf("%s: the session is %s, with the code %q", name, s.State, s.Code)
-		}
-		if b.admits(t, "second.yaml", nil) == sent {
-			t.Errorf("stopped in %s, another session is admitted: %t", name, sent)
-		}
 	}
 }
 

@@ -32,33 +32,37 @@ func TestCancellationPausesAtAnyStage(t *testing.T) {
 			}
 		}}
 	}
-	for stage, arrange := range map[string]func(p *riskprop.Party, cancel func()){
-		"start":      func(_ *riskprop.Party, cancel func()) { cancel() },
-		"loading":    func(p *riskprop.Party, cancel func()) { atRead(p, 1, cancel) },
-		"connecting": func(p *riskprop.Party, cancel func()) { p.Trace.Connected = func(*jet.Log) { cancel() } },
-		"round":      func(p *riskprop.Party, cancel func()) { inRound(2, cancel)(p) },
-		"ranking":    func(p *riskprop.Party, cancel func()) { atRead(p, 2, cancel) },
+	// Each invocation resumes the session, and gets one stage further.
+	for _, c := range []struct {
+		stage   string
+		arrange func(p *riskprop.Party, cancel func())
+	}{
+		{"start", func(_ *riskprop.Party, cancel func()) { cancel() }},
+		{"loading", func(p *riskprop.Party, cancel func()) { atRead(p, 1, cancel) }},
+		{"connecting", func(p *riskprop.Party, cancel func()) { p.Trace.Connected = func(*jet.Log) { cancel() } }},
+		{"round", func(p *riskprop.Party, cancel func()) { inRound(2, cancel)(p) }},
+		{"ranking", func(p *riskprop.Party, cancel func()) { atRead(p, 2, cancel) }},
 	} {
 		others, stopOthers := context.WithCancel(s.context())
 		var group errgroup.Group
 		for _, name := range playerNames[1:] {
 			group.Go(func() error {
-				_, err := s.party(name, stage).Run(others)
+				_, err := s.party(name, "run").Run(others)
 				return err
 			})
 		}
 		stopped := errors.New("the service is stopping")
 		ctx, cancel := context.WithCancelCause(s.context())
-		alice := s.party("alice", stage)
-		arrange(alice, func() { cancel(stopped) })
+		alice := s.party("alice", "run")
+		c.arrange(alice, func() { cancel(stopped) })
 		if _, err := alice.Run(ctx); !errors.As(err, new(*riskprop.Paused)) || !errors.Is(err, stopped) {
-			t.Errorf("%s: got %v, want Paused", stage, err)
+			t.Errorf("%s: got %v, want Paused", c.stage, err)
 		}
 		cancel(nil)
 		stopOthers()
 		if err := group.Wait(); err != nil && !errors.As(err, new(*riskprop.Paused)) {
-			t.Errorf("%s: another player: %v", stage, err)
+			t.Errorf("%s: another player: %v", c.stage, err)
 		}
-		s.run(stage)
 	}
+	s.run("run")
 }

@@ -2,12 +2,9 @@ package riskprop_test
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"os"
 	"path/filepath"
-	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -128,24 +125,6 @@ func (s *players) run(session string, changes ...func(*riskprop.Party)) *riskpro
 		}
 	}
 	return outcomes[0]
-}
-
-func TestPlayersAreWarnedOfAnUnverifiedKey(t *testing.T) {
-	s := startPlayers(t)
-	for version, want := range map[uint8]int32{0: int32(len(playerNames)), 4: 0} {
-		s.parameters.Version = version
-		var warnings atomic.Int32
-		s.run(fmt.Sprint("run-", version), func(p *riskprop.Party) {
-			p.Hooks.Progress = func(e riskprop.Event) {
-				if e.Kind == riskprop.Warning && strings.Contains(e.Text, "version: 4") {
-					warnings.Add(1)
-				}
-			}
-		})
-		if got := warnings.Load(); got != want {
-			t.Errorf("Version %d: %d warnings, want %d", version, got, want)
-		}
-	}
 }
 
 // inRound returns a Party modifier that makes alice call f at the start of round, before she writes

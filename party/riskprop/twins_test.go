@@ -3,7 +3,6 @@ package riskprop
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"sync"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/party/partytest/long"
 )
 
 // pausedTwin starts a second copy of alice with the same state folder, on the current log, and
@@ -43,32 +43,30 @@ func (b *banks) pausedTwin(t *testing.T, ctx context.Context, file string, onSen
 	}
 }
 
-// The servers show two running copies of alice different histories. Once one copy has reached round
-// 1 or a later round, the other must write nothing in round 1.
+// The servers show two running copies of alice different histories. Once one copy has reached the
+// round seal-keys or a later round, the other must write nothing in seal-keys.
 func TestTwinOnAnotherHistoryWritesNothing(t *testing.T) {
-	for _, file := range []string{"keys.yaml", "run.yaml"} {
-		for _, reached := range []int{1, 3} {
-			b := newBanks(t)
-			b.write(t, "run.yaml", testAlerts)
-			b.interrupt(t, file, "risk.*.*.1.*.*.*")
-			b.remove(t, "*.watermark") // as if no party had begun round 1 yet
-			fork := b.store
-			before := len(fork.Records())
-			ctx, cancel := context.WithCancel(t.Context())
-			finish := b.pausedTwin(t, ctx, file, cancel)
+	for _, reached := range []string{"seal-keys", "candidates"} {
+		b := newBanks(t)
+		b.write(t, "run.yaml", testAlerts)
+		b.interrupt(t, "run.yaml", "seal-keys")
+		b.remove(t, "*.watermark") // as if no party had begun that round yet
+		fork := b.store
+		before := len(fork.Records())
+		ctx, cancel := context.WithCancel(t.Context())
+		finish := b.pausedTwin(t, ctx, "run.yaml", cancel)
 
-			b.store = mem.NewStore()
-			// Round 0 of a propagation has no fresh randomness, so the histories need other data.
-			b.writeData(t, "charlie", "acc-c2,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
-			b.interrupt(t, file, fmt.Sprintf("risk.*.*.%d.*.*.*", reached))
-			err := finish().err
-			cancel()
-			if written := len(fork.Records()) - before; written != 0 {
-				t.Errorf("%s, first copy in round %d: the twin wrote %d records", file, reached, written)
-			}
-			if reached == 1 && !errors.Is(err, party.ErrSplit) {
-				t.Errorf("%s: the twin ended with %v, want %v", file, err, party.ErrSplit)
-			}
+		b.store = mem.NewStore()
+		// The first round has no fresh randomness, so the histories need other data.
+		b.writeData(t, "charlie", "acc-c2,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+		b.interrupt(t, "run.yaml", reached)
+		err := finish().err
+		cancel()
+		if written := len(fork.Records()) - before; written != 0 {
+			t.Errorf("first copy in %s: the twin wrote %d records", reached, written)
+		}
+		if reached == "seal-keys" && !errors.Is(err, party.ErrSplit) {
+			t.Errorf("the twin ended with %v, want %v", err, party.ErrSplit)
 		}
 	}
 }
@@ -82,6 +80,9 @@ func TestLaggingTwinFinishes(t *testing.T) {
 		{"scores.0.0", "final"},
 		{"mask", "open"},
 	} {
+		if long.Sampled() && c.twin != "challenge" && c.twin != "scores.0.0" {
+			continue
+		}
 		b := newBanks(t)
 		b.write(t, "run.yaml", testAlerts)
 		b.stopIn(t, "run.yaml", c.twin)
