@@ -17,11 +17,7 @@ var monthAccounts = flag.Int("month-accounts", 75_000, "accounts in BenchmarkMon
 // "local" exclude the session's rounds. Metrics named "strict" also count functions matching
 // singleTasks as serial.
 func BenchmarkMonth(b *testing.B) {
-	binaries := map[string]string{"": buildProfiled(b, "")}
-	if *baseline != "none" {
-		binaries["baseline-"] = buildProfiled(b, *baseline)
-	}
-	all := make(figures)
+	binaries, all := builds(b), make(figures)
 	for b.Loop() {
 		for prefix, binary := range binaries {
 			dir := filepath.Join(b.TempDir(), "month")

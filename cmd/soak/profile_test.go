@@ -67,22 +67,19 @@ func buildProfiled(b *testing.B, commit string) string {
 		root = filepath.Join(work, "src")
 	}
 	source := filepath.Join(root, "cmd", "riskprop")
-	pkg, folder := "cli", filepath.Join(source, "internal", "cli")
-	if _, err := os.Stat(folder); err != nil { // releases up to 0.2.0 have no cli package
-		pkg, folder = "main", source
-	}
-	text, err := os.ReadFile(filepath.Join(folder, pkg+".go"))
+	folder := filepath.Join(source, "internal", "cli")
+	text, err := os.ReadFile(filepath.Join(folder, "cli.go"))
 	if err != nil || !strings.Contains(string(text), "os.Exit(") {
-		b.Fatalf("the program does not exit in %s.go, so its profile would not be written: %v", pkg, err)
+		b.Fatalf("the program does not exit in cli.go, so its profile would not be written: %v", err)
 	}
 	overlay := make(map[string]string)
 	replace := func(folder, name, text string) {
 		overlay[filepath.Join(folder, name)] = filepath.Join(work, name)
 		write(b, filepath.Join(work, name), text)
 	}
-	replace(folder, pkg+".go", strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("))
-	replace(folder, "profiling.go", "package "+pkg+profiling)
-	library := filepath.Join(root, "party", "riskprop") // absent in early commits
+	replace(folder, "cli.go", strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("))
+	replace(folder, "profiling.go", "package cli"+profiling)
+	library := filepath.Join(root, "party", "riskprop")
 	if text, _ := os.ReadFile(filepath.Join(library, "run.go")); strings.Contains(string(text), "node.Run(") {
 		replace(library, "run.go", strings.ReplaceAll(string(text), "node.Run(", "runProfiled("))
 		replace(library, "profilingrounds.go", profilingRounds)
@@ -105,12 +102,6 @@ const (
 	// each: parallel.Do tasks, and the sequential processing of parsed rows in "prepare".
 	singleTasks = `\.Do\.(func)?\d+$|\.yieldRest\.func`
 )
-
-// serialSeconds returns the CPU time in profile that cannot be spread across processors, that is,
-// the time outside sharedWork.
-func serialSeconds(b *testing.B, profile string) float64 {
-	return profileSeconds(b, "-ignore="+sharedWork, profile)
-}
 
 // profileSeconds runs pprof with args (filters and profile paths) and returns the total CPU time.
 func profileSeconds(b *testing.B, args ...string) float64 {

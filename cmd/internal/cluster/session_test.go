@@ -55,7 +55,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestCluster runs a complete key generation, then checks that a party failure or an unexpected
+// TestCluster runs a complete session, then checks that a party failure or an unexpected
 // server exit ends a session with an error that gives the cause.
 func TestCluster(t *testing.T) {
 	long.Test(t)
@@ -72,40 +72,44 @@ func TestCluster(t *testing.T) {
 	if _, err := New(t.Context(), config); err == nil {
 		t.Error("two clusters in one folder")
 	}
+	if _, err := c.Run(t.Context(), "gen", "--out", c.Path("data"), "--accounts=6", "--transactions=6"); err != nil {
+		t.Fatal(err)
+	}
 	var rounds atomic.Int64
 	count := func(_, line string) {
-		if round, ok := ParseRound([]byte(line)); ok && round.Session == "key-1" && round.Phase == "keygen" && round.CPU > 0 {
+		if round, ok := ParseRound([]byte(line)); ok && round.Session == "run-1" && round.Phase == "keygen" && round.CPU > 0 {
 			rounds.Add(1)
 		}
 	}
 	run := func(ctx context.Context, id string) error {
-		s, err := c.NewSession(SessionConfig{ID: id, KeyBits: 256, Grace: time.Hour, Line: count})
+		s, err := c.NewSession(SessionConfig{ID: id, Data: "../data", KeyBits: 256,
+			Periods: 1, Iterations: 1, Delta: "0.5", Grace: time.Hour, Line: count})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s.Run(ctx)
 	}
-	if err := run(t.Context(), "key-1"); err != nil || rounds.Load() < 10 {
+	if err := run(t.Context(), "run-1"); err != nil || rounds.Load() < 10 {
 		t.Errorf("%v after %d rounds", err, rounds.Load())
 	}
-	err = run(t.Context(), "key 2")
-	if err == nil || !strings.HasPrefix(err.Error(), "session key 2: ") || !strings.HasSuffix(err.Error(), " (exit status 1)") {
+	err = run(t.Context(), "run 2")
+	if err == nil || !strings.HasPrefix(err.Error(), "session run 2: ") || !strings.HasSuffix(err.Error(), " (exit status 1)") {
 		t.Errorf("a session without a proper name: %v", err)
 	}
-	if _, err := c.NewSession(SessionConfig{ID: "key-1", KeyBits: 256}); err == nil {
+	if _, err := c.NewSession(SessionConfig{ID: "run-1", KeyBits: 256}); err == nil {
 		t.Error("two sessions of one name")
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
 	enough := errors.New("enough")
 	cancel(enough)
-	if err := run(ctx, "key-3"); err != enough {
+	if err := run(ctx, "run-3"); err != enough {
 		t.Errorf("interrupted: %v", err)
 	}
 	if err := c.Servers[0].run.cmd.Process.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	err = run(t.Context(), "key-4")
-	if err == nil || err.Error() != "session key-4: nats-1 exited unexpectedly: signal: killed" {
+	err = run(t.Context(), "run-4")
+	if err == nil || err.Error() != "session run-4: nats-1 exited unexpectedly: signal: killed" {
 		t.Errorf("without a server: %v", err)
 	}
 }
