@@ -12,8 +12,8 @@ import (
 // members' private messages.
 const auditorName = "demo-auditor"
 
-// WriteEvidence writes the successfully completed sessions to a new file at path, as an auditor
-// would export them.
+// WriteEvidence writes the successfully completed propagations to a new file at path, as an
+// auditor would export them.
 func (c *Consortium) WriteEvidence(ctx context.Context, path string) error {
 	operator, err := config.NewIdentity("demo-operator", config.Operator, rand.Reader)
 	if err != nil {

@@ -35,8 +35,9 @@ func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
 			dir := t.TempDir()
 			check(result.Write(dir))
 			again := must(analysis.Read("../../exampledata/"+bank, dir))
-			if key := again.Run.Parameters["key"]; len(again.Accounts) != len(expected) || (strings.Trim(key, "0") == "") != plaintext {
-				t.Errorf("%s: %d accounts were written, with the key %q", bank, len(again.Accounts), key)
+			roster := again.Run.Parameters["roster"]
+			if len(again.Accounts) != len(expected) || (roster == "") != plaintext {
+				t.Errorf("%s: %d accounts were written, with the roster %q", bank, len(again.Accounts), roster)
 			}
 		}
 		if len(outcome.Results) != 3 || (rounds.Load() == 0) != plaintext {
@@ -45,20 +46,20 @@ func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
 	}
 }
 
-func TestLocalRunsTheChosenVersion(t *testing.T) {
-	for field, want := range map[uint8]string{0: "2", 4: "4"} {
-		l := riskprop.Local{Banks: exampleBanks(), Parameters: riskprop.Parameters{Version: field, KeyBits: 512},
-			Evidence: filepath.Join(t.TempDir(), "run.rplog")}
-		l.Hooks.Progress = func(e riskprop.Event) {
-			if e.Kind == riskprop.Warning && strings.Contains(e.Text, "version") {
-				t.Errorf("a local run warns: %s", e.Text)
-			}
+func TestLocalVerifiesItsKey(t *testing.T) {
+	l := riskprop.Local{Banks: exampleBanks(), Parameters: riskprop.Parameters{KeyBits: 256, Delta: []float64{0.5}},
+		Evidence: filepath.Join(t.TempDir(), "run.rplog")}
+	l.Hooks.Progress = func(e riskprop.Event) {
+		if strings.Contains(e.Text, "version") {
+			t.Errorf("a local run mentions a version: %s", e.Text)
 		}
-		outcome := must(l.Run(t.Context()))
-		if got := outcome.Results["bob"].Run.Parameters["version"]; got != want {
-			t.Errorf("Version %d runs version %s, want %s", field, got, want)
-		}
-		must(riskprop.Audit(t.Context(), riskprop.AuditOptions{Files: []string{l.Evidence}}))
+	}
+	if got := must(l.Run(t.Context())).Results["bob"].Run.Parameters["version"]; got != "4" {
+		t.Errorf("the session has version %s, want 4", got)
+	}
+	report := must(riskprop.Audit(t.Context(), riskprop.AuditOptions{Files: []string{l.Evidence}}))
+	if len(report.Sessions) != 1 || report.Sessions[0].KeyVerification != "passed" {
+		t.Errorf("the evidence has the sessions %+v, want one with a verified key", report.Sessions)
 	}
 }
 
@@ -72,6 +73,7 @@ func TestLocalRefuses(t *testing.T) {
 		"a name with a dot":     func(l *riskprop.Local) { l.Banks["a.b"] = riskprop.Records{} },
 		"delta 1":               func(l *riskprop.Local) { l.Parameters.Delta = []float64{1} },
 		"delta NaN":             func(l *riskprop.Local) { l.Parameters.Delta = []float64{math.NaN()} },
+		"an unverified key":     func(l *riskprop.Local) { l.Parameters.Version = 3 },
 		"an unknown version":    func(l *riskprop.Local) { l.Parameters.Version = 5 },
 		"a negative threshold":  func(l *riskprop.Local) { l.Parameters.Threshold = -1 },
 		"a majority":            func(l *riskprop.Local) { l.Parameters.Threshold = 2 },

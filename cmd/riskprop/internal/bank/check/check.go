@@ -153,7 +153,11 @@ type terms struct {
 	hubLimit uint32         // hub_limit setting in the --config file, or 0
 }
 
-// keyBits returns the key size of a session that generates its own key, or else the default.
+// canStart reports whether a session with these terms can start. The data can be checked against
+// other terms too, since the audit of a past session reads them under that session's rules.
+func (t terms) canStart() bool { return schema.VersionFeatures(t.Version).VerifiedKey }
+
+// keyBits returns the session's key size, or the default if its file has none.
 func (t terms) keyBits() int { return cmp.Or(int(t.KeyBits), config.DefaultKeyBits) }
 
 // source returns the word that messages use for an account that passes its score to another.

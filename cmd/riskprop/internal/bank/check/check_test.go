@@ -16,8 +16,7 @@ import (
 // last period is accepted with "outside: ignore" but not with "outside: income".
 func TestOutsideIncomeInLaterPeriod(t *testing.T) {
 	t.Chdir(t.TempDir())
-	session := "version: 1\nkind: propagate\nsession: run\n" +
-		"key_session: keys\nperiods: 1\ndelta: [0.5]\noutside: "
+	session := "version: 4\nkind: propagate\nsession: run\nperiods: 1\ndelta: [0.5]\noutside: "
 	for name, text := range map[string]string{
 		"alice/accounts.csv": "id,risk_score\na,0.5\n",
 		"alice/transactions.csv": "id_source,bank_source,id_destination,bank_destination,amount,period\n" +

@@ -24,9 +24,9 @@ type runCost struct {
 	KeyRead int     `json:"key_bytes_read"`      // mean bytes read for key generation; included in Read
 	Disk    int64   `json:"prefetch_disk_bytes"` // free space with which the party prefetches whole rounds
 
-	// These fields are set from protocol 6 on. Written includes Key and Comparison.
-	Key     int `json:"key_bytes,omitempty"`     // mean bytes written for key generation
-	KeyHigh int `json:"key_bytes_p99,omitempty"` // 99th percentile of the bytes written for key generation
+	// Written includes Key and Comparison.
+	Key     int `json:"key_bytes"`     // mean bytes written for key generation
+	KeyHigh int `json:"key_bytes_p99"` // 99th percentile of the bytes written for key generation
 	// Comparison counts the bytes written for the secure comparison that selects the alerts.
 	Comparison int `json:"comparison_bytes,omitempty"`
 }
@@ -80,10 +80,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	threshold := min(cmp.Or(int(t.Threshold), banks), (banks-1)/2)
 	t.Threshold, t.KeyBits = uint32(threshold), uint32(keyBits)
 	others, guessed := f.accountsBefore(t, banks-1)
-	perAccount := steps * ciphertext
-	if schema.VersionFeatures(t.Version).PlainInitial {
-		perAccount += 8 - ciphertext
-	}
+	perAccount := 8 + (steps-1)*ciphertext // a bank sends itself the initial scores as integers
 	// These bytes are both written and read. Banks exchange equal numbers of tags to match their
 	// payments. Each bank also reads back its broadcasts and its messages to itself.
 	both := tags*shared + f.Accounts*perAccount + packed(f.Accounts)*(ciphertext+2*residue)
@@ -98,26 +95,21 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		written = 3 * packed(helped)
 		read += threshold * (packed(f.Accounts+others) + packed(f.Accounts))
 	}
-	// A run that reuses a key still reads the records of that key's generation.
-	key, keyHigh := cost.Key(t.Keygen(), t.Version, banks)
+	key, keyHigh := cost.Key(t.Keygen(), banks)
 	comparison, shares := cost.Comparison(t.PropagateManifest, banks, (f.Accounts+others)/banks)
-	c := runCost{
-		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue),
+	seconds := f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000
+	return runCost{
+		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue + key + comparison),
 		Read:    int64(both + t.Iterations()*f.received*ciphertext + read*residue + shares + cost.KeyRead(key)),
 		Others:  others,
 		Guessed: guessed,
 		KeyRead: cost.KeyRead(key),
 		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), f.received/max(1, f.Periods), keyBits),
 		Disk:    cost.Disk(f.scoreMessages(), shared, keyBits),
-		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
+		CPU:     seconds + float64(key)*cost.KeySeconds + float64(comparison)*cost.ComparisonSeconds,
+
+		Key: key, KeyHigh: keyHigh, Comparison: comparison,
 	}
-	if t.OwnKey() {
-		c.Key, c.KeyHigh = key, keyHigh
-		c.Comparison = comparison
-		c.Written += int64(c.Key + c.Comparison)
-		c.CPU += float64(c.Key)*cost.KeySeconds + float64(c.Comparison)*cost.ComparisonSeconds
-	}
-	return c
 }
 
 // scoreMessages returns the number of scores in each message that the bank reads in an average
@@ -144,14 +136,10 @@ func (c runCost) warnings() []string {
 		human.Size(most))}
 }
 
-// milliseconds estimates the CPU time of propagation and of any key verification at speed s.
+// milliseconds estimates the CPU time of propagation and of key verification at speed s.
 func (f *facts) milliseconds(t terms, s cost.Speed) float64 {
 	accounts, steps := float64(f.Accounts), float64(t.Iterations()*int(t.Periods))
-	verification := 0.0
-	if schema.VersionFeatures(t.Version).VerifiedKey {
-		verification = cost.VerifiedAccounts * s.Account
-		s.Account *= cost.VerifiedShare // an upper bound, since decryption is only part of this cost
-	}
+	verification := cost.VerifiedAccounts * s.Account
 	if !t.Neighbourhood {
 		return verification + accounts*(s.Account+steps*s.Update) + float64(t.Iterations()*f.Edges)*s.Edge
 	}

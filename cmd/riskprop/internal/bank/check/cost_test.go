@@ -9,7 +9,7 @@ import (
 
 	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/cli/folders"
-	"riskprop/crypto/biprime"
+	"riskprop/cmd/riskprop/internal/engine/cost"
 	"riskprop/exampledata"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -18,23 +18,16 @@ import (
 	"riskprop/schema"
 )
 
-// TestWriteEstimate compares the estimated and actual bytes written in a session.
+// TestWriteEstimate compares the estimated and actual bytes written in a session, without its key.
 func TestWriteEstimate(t *testing.T) {
 	long.Test(t)
 	p := config.Parameters{KeyBits: 512, Delta: []float64{0.5, 0.5}}
-	c, err := local.Start(t.Context(), exampledata.BankNames(3), client.Hooks{})
+	written := new(byteCounter)
+	c, err := local.Start(t.Context(), exampledata.BankNames(3), client.Hooks{Logger: zerolog.New(written)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	keygen, err := p.Keygen(3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	keys, err := c.GenerateKey(t.Context(), &keygen)
-	if err != nil {
-		t.Fatal(err)
-	}
 	for session, transactions := range map[string]int{"sparse": 9000, "dense": 36000, "neighbourhood": 9000} {
 		p := p
 		if session == "neighbourhood" {
@@ -53,18 +46,17 @@ func TestWriteEstimate(t *testing.T) {
 			t.Fatal(err)
 		}
 		manifest.Session = session
-		before := c.BytesWritten()
-		if _, err := c.Propagate(t.Context(), &manifest, keys, in.Ledgers); err != nil {
+		written.bytes = make(map[string]float64)
+		if _, err := c.Propagate(t.Context(), &manifest, in.Ledgers); err != nil {
 			t.Fatal(err)
 		}
-		var estimated, measured int64
+		var estimated int64
 		for _, l := range in.Ledgers {
-			terms := terms{PropagateManifest: manifest, members: exampledata.BankNames(3)}
-			estimated += factsOf(l, terms).cost(terms, p.KeyBits).Written
-			measured += c.BytesWritten()[l.Bank] - before[l.Bank]
+			cost := factsOf(l, terms{PropagateManifest: manifest, members: exampledata.BankNames(3)}).Cost
+			estimated += cost.Written - int64(cost.Key)
 		}
-		if !(math.Abs(float64(estimated)/float64(measured)-1) <= 0.02) {
-			t.Errorf("%s: %d bytes are estimated, and %d were written", session, estimated, measured)
+		if measured := written.withoutKey(); !(math.Abs(float64(estimated)/measured-1) <= 0.02) {
+			t.Errorf("%s: %d bytes are estimated, and %.0f were written", session, estimated, measured)
 		}
 	}
 }
@@ -84,8 +76,16 @@ func (w *byteCounter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// withoutKey returns the bytes written outside key generation.
+func (w *byteCounter) withoutKey() (sum float64) {
+	for _, bytes := range w.bytes {
+		sum += bytes
+	}
+	return sum - w.bytes[schema.Keygen]
+}
+
 // TestWriteEstimateWithAlerts compares the estimated and actual bytes written in a five-bank
-// protocol 6 session.
+// session.
 func TestWriteEstimateWithAlerts(t *testing.T) {
 	long.Test(t)
 	const banks = 5
@@ -110,30 +110,23 @@ func TestWriteEstimateWithAlerts(t *testing.T) {
 		t.Fatal(err)
 	}
 	manifest.Session = "alerts"
-	done, err := c.Propagate(t.Context(), &manifest, nil, in.Ledgers)
+	done, err := c.Propagate(t.Context(), &manifest, in.Ledgers)
 	if err != nil {
 		t.Fatal(err)
 	}
-	form, err := biprime.NewForm(p.KeyBits, banks)
-	if err != nil {
-		t.Fatal(err)
-	}
-	batch := float64(manifest.Keygen().Batch)
-	// The key search has a random length, so scale its estimate by the candidates actually tried.
-	searchScale := (float64(done[0].Key.Stats.Candidates) + batch) / (float64(form.Expected) + 1.5*batch)
-	var key, rest, measured float64
+	// The key search has a random length, so correct its estimate for the candidates actually tried.
+	candidate, _, expected := cost.KeyParts(manifest.Keygen(), banks)
+	luck := candidate * (done[0].Key.Stats.Candidates - expected - int(manifest.Keygen().Batch)/2)
+	var key, rest float64
 	for _, l := range in.Ledgers {
 		f := factsOf(l, terms{PropagateManifest: manifest, members: exampledata.BankNames(banks)})
-		key += searchScale * float64(f.Cost.Key)
+		key += float64(f.Cost.Key + luck)
 		rest += float64(f.Cost.Written) - float64(f.Cost.Key)
-	}
-	for _, bytes := range written.bytes {
-		measured += bytes
 	}
 	if got := written.bytes[schema.Keygen]; !(math.Abs(key/got-1) <= 0.15) {
 		t.Errorf("the key: %.0f bytes are estimated for such a search, and %.0f were written", key, got)
 	}
-	if got := measured - written.bytes[schema.Keygen]; !(math.Abs(rest/got-1) <= 0.08) {
+	if got := written.withoutKey(); !(math.Abs(rest/got-1) <= 0.08) {
 		t.Errorf("the rest: %.0f bytes are estimated, and %.0f were written", rest, got)
 	}
 }
@@ -144,7 +137,7 @@ func TestImpracticalTraffic(t *testing.T) {
 		banks, threshold, accounts, warnings int
 	}{
 		{5, 0, 6_000_000, 0}, {9, 0, 1_000_000, 0}, {15, 0, 1000, 0}, {15, 0, 100_000, 1},
-		{31, 0, 1000, 1}, {31, 2, 1000, 0},
+		{31, 0, 1000, 0}, {31, 0, 4000, 1}, {31, 2, 4000, 0},
 	} {
 		manifest, err := config.Parameters{Threshold: c.threshold, AlertShare: 0.02}.Propagate(1)
 		if err != nil {

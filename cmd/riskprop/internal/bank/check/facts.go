@@ -30,7 +30,7 @@ type facts struct {
 	Opened   int      `json:"opened,omitempty"`
 	Budget   int      `json:"alert_budget,omitempty"`
 	Small    int      `json:"edges_below_min_amount,omitempty"`
-	Cost     runCost  `json:"cost"`
+	Cost     runCost  `json:"cost,omitzero"` // zero if the session cannot start
 	Warnings []string `json:"warnings,omitempty"`
 
 	summands int            // number of terms added up in one iteration of the neighbourhood method
@@ -63,7 +63,9 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 	}
 	parallel.Do(func() { f.countPayers(l, t) }, func() { f.countIncome(l, t) }, func() { f.countArcs(l) })
 	f.Budget = t.Budget(f.Accounts)
-	f.Cost = f.cost(t, t.keyBits())
+	if t.canStart() {
+		f.Cost = f.cost(t, t.keyBits())
+	}
 	return f
 }
 

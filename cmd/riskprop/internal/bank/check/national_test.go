@@ -31,7 +31,7 @@ func nationalBank(shares []float64) *facts {
 // in docs/performance.md. Its estimated traffic must match that page's formula.
 func TestNationalCaseFitsTheLimits(t *testing.T) {
 	session, err := config.ParseSession("run.yaml",
-		[]byte("version: 2\nkind: propagate\nsession: s\nkey_session: k\nperiods: 1\niterations: 3\ndelta: 0.8\n"))
+		[]byte("version: 4\nkind: propagate\nsession: s\nperiods: 1\niterations: 3\ndelta: 0.8\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

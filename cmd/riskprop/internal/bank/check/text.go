@@ -38,16 +38,20 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 		u.Say("The session releases only this bank's alerts, at most %d. Any account can be an alert, "+
 			"so the disclosure figures cover all accounts.", f.Budget)
 	}
+	if t.canStart() {
+		f.sayCost(u, t)
+	}
+	f.sayPayers(u, t)
+}
+
+// sayCost prints the estimated cost of a run.
+func (f *facts) sayCost(u *ui.UI, t terms) {
 	u.Say("Estimated cost to this bank of %s with a %d-bit key: "+
 		"%s written to the log, %s read from it, %s of memory and %s of CPU time.",
 		human.Iterations(t.Iterations(), int(t.Periods)), t.keyBits(),
 		human.Size(f.Cost.Written), human.Size(f.Cost.Read), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
-	if t.OwnKey() {
-		u.Say("That includes generating the session's key: %s written on average, and over %s in one run in 100.",
-			human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
-	} else {
-		u.Say("Generating the key writes more: pass a consortium's session file with --session to include that.")
-	}
+	u.Say("That includes generating the session's key: %s written on average, and over %s in one run in 100.",
+		human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
 	u.Say("Key generation accounts for %s of the data read, on average.", human.Size(int64(f.Cost.KeyRead)))
 	if f.Cost.Disk > 0 {
 		u.Say("Allow %s of free disk space in the state folder for prefetching. With less, a run takes longer.",
@@ -57,7 +61,6 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 		u.Say("The traffic also depends on the other banks' accounts, guessed at %d in total. If that is far off, "+
 			"set each member's number under max_accounts in the session file.", f.Cost.Others)
 	}
-	f.sayPayers(u, t)
 }
 
 // maxPeers is the maximum number of peers listed by name in the income table.

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -15,10 +14,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/engine/cost"
 	"riskprop/exampledata"
-	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/local"
 	"riskprop/party/node"
@@ -68,13 +65,12 @@ func unequalBanks(t *testing.T, rules ledger.Rules, periods int) []*ledger.Ledge
 // it.
 type traffic struct {
 	written, read map[string]float64
-	rounds        []party.Plan // in no particular order
+	batches       int // number of batches of candidates that the key search tested
 }
 
 // measureTraffic runs a session and returns the propagation and key generation traffic separately.
 // It omits heads and the propagation's sealing key exchange, which do not grow with the data.
-func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifest,
-	ledgers []*ledger.Ledger) (run, key traffic) {
+func measureTraffic(t *testing.T, m schema.PropagateManifest, ledgers []*ledger.Ledger) (run, key traffic) {
 	var banks []string
 	for _, l := range ledgers {
 		banks = append(banks, l.Bank)
@@ -84,16 +80,6 @@ func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifes
 		t.Fatal(err)
 	}
 	defer c.Close()
-	var keys []*keygen.Done
-	if !m.OwnKey() {
-		manifest, err := p.Keygen(len(banks))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if keys, err = c.GenerateKey(t.Context(), &manifest); err != nil {
-			t.Fatal(err)
-		}
-	}
 	var mu sync.Mutex
 	rounds := make(map[int]node.Event)
 	c.Observe = func(e node.Event) {
@@ -103,7 +89,7 @@ func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifes
 			rounds[e.Round] = e
 		}
 	}
-	if _, err := c.Propagate(t.Context(), &m, keys, ledgers); err != nil {
+	if _, err := c.Propagate(t.Context(), &m, ledgers); err != nil {
 		t.Fatal(err)
 	}
 	path := filepath.Join(t.TempDir(), "evidence")
@@ -113,11 +99,7 @@ func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifes
 	run = traffic{written: make(map[string]float64), read: make(map[string]float64)}
 	key = traffic{written: make(map[string]float64), read: make(map[string]float64)}
 	for _, round := range rounds {
-		if round.Plan.Phase == schema.Keygen {
-			key.rounds = append(key.rounds, round.Plan)
-		} else {
-			run.rounds = append(run.rounds, round.Plan)
-		}
+		key.batches = max(key.batches, round.Plan.Attempt)
 	}
 	log, err := archive.Open(path, func(r bus.Record) error {
 		slot, err := schema.ParseSubject(r.Subject)
@@ -126,7 +108,7 @@ func measureTraffic(t *testing.T, p config.Parameters, m schema.PropagateManifes
 		}
 		sum := run
 		switch round := rounds[slot.Round]; {
-		case slot.Session != m.Session || round.Plan.Phase == schema.Keygen:
+		case round.Plan.Phase == schema.Keygen:
 			sum = key
 		case round.Name == "seal-keys" || round.Name == "seal-secrets":
 			return nil
@@ -156,14 +138,12 @@ func TestTrafficOfUnequalBanks(t *testing.T) {
 	delta := []float64{0.5, 0.5}
 	for name, c := range map[string]struct {
 		config.Parameters
-		version uint8
 		periods int
 	}{
-		"version 1":  {config.Parameters{Delta: delta}, 1, 1},
-		"periods":    {config.Parameters{Delta: delta}, 2, 2},
-		"open share": {config.Parameters{Method: schema.Neighbourhood, OpenShare: 0.25}, 3, 1},
-		"alerts":     {config.Parameters{Delta: delta, AlertShare: 0.02}, 3, 1},
-		"hub limit":  {config.Parameters{Method: schema.Neighbourhood, AlertShare: 0.02, HubLimit: 50}, 4, 1},
+		"periods":    {config.Parameters{Delta: delta}, 2},
+		"open share": {config.Parameters{Method: schema.Neighbourhood, OpenShare: 0.25}, 1},
+		"alerts":     {config.Parameters{Delta: delta, AlertShare: 0.02}, 1},
+		"hub limit":  {config.Parameters{Method: schema.Neighbourhood, AlertShare: 0.02, HubLimit: 50}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.KeyBits, c.Threshold = 256, 1
@@ -171,15 +151,8 @@ func TestTrafficOfUnequalBanks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m.Version, m.MaxEdges = c.version, schema.MaxEdges
-			own := m
-			own.KeyBits, own.Threshold, own.KeySession = uint32(c.KeyBits), uint32(c.Threshold), ""
-			if m.OwnKey() {
-				m = own
-			}
 			ledgers := unequalBanks(t, propagate.Rules(m).WithHubLimit(c.HubLimit), c.periods)
-			run, key := measureTraffic(t, c.Parameters, m, ledgers)
-			meanKey, _ := cost.Key(own.Keygen(), m.Version, len(ledgers))
+			run, key := measureTraffic(t, m, ledgers)
 			terms := terms{PropagateManifest: m, members: exampledata.BankNames(len(ledgers))}
 			for _, l := range ledgers {
 				near := func(what string, estimated int, measured, tolerance float64) {
@@ -189,45 +162,27 @@ func TestTrafficOfUnequalBanks(t *testing.T) {
 				}
 				got := factsOf(l, terms).cost(terms, c.KeyBits)
 				near("written", int(got.Written)-got.Key, run.written[l.Bank], 0.1)
-				near("read", int(got.Read)-cost.KeyRead(meanKey), run.read[l.Bank], 0.1)
+				near("read", int(got.Read)-got.KeyRead, run.read[l.Bank], 0.1)
 				near("read for the key", cost.KeyRead(int(key.written[ledgers[0].Bank])), key.read[l.Bank], 0.2)
 			}
 		})
 	}
 }
 
-// Given the number of candidates that a search has needed, the estimates of its bytes are accurate,
-// and so is the number of rounds that a verified key adds.
+// Given the number of candidates that a search has needed, the estimate of its bytes is accurate.
 func TestCostOfAKey(t *testing.T) {
 	long.NoRace(t)
-	p := config.Parameters{KeyBits: 512, Threshold: 1, AlertShare: 0.02}
-	m, err := p.Propagate(1)
+	m, err := config.Parameters{KeyBits: 512}.Propagate(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var fixedRounds []int // rounds whose number does not depend on luck or on the scores
-	for _, m.Version = range []uint8{schema.ManifestVersion3, schema.ManifestVersion4} {
-		ledgers := unequalBanks(t, propagate.Rules(m), 1)
-		run, key := measureTraffic(t, p, m, ledgers)
-		batches, once := 0, make(map[string]bool)
-		for _, plan := range slices.Concat(run.rounds, key.rounds) {
-			batches = max(batches, plan.Attempt)
-			if !strings.HasPrefix(plan.Name, "flags") {
-				once[plan.Name] = true
-			}
-		}
-		fixedRounds = append(fixedRounds, len(once))
-
-		// One more batch is prepared than tested.
-		candidate, verification, _ := cost.KeyParts(m.Keygen(), m.Version, len(ledgers))
-		estimated := verification + candidate*(batches+1)*int(m.Keygen().Batch)
-		if measured := key.written[ledgers[0].Bank]; !(math.Abs(float64(estimated)/measured-1) <= 0.07) {
-			t.Errorf("version %d, %d batches: %d bytes are estimated, and %.0f measured",
-				m.Version, batches, estimated, measured)
-		}
-	}
-	if added := fixedRounds[1] - fixedRounds[0]; added != cost.VerifiedRounds {
-		t.Errorf("version 4 adds %d rounds, want %d", added, cost.VerifiedRounds)
+	ledgers := unequalBanks(t, propagate.Rules(m), 1)
+	_, key := measureTraffic(t, m, ledgers)
+	// One more batch is prepared than tested.
+	candidate, verification, _ := cost.KeyParts(m.Keygen(), len(ledgers))
+	estimated := verification + candidate*(key.batches+1)*int(m.Keygen().Batch)
+	if measured := key.written[ledgers[0].Bank]; !(math.Abs(float64(estimated)/measured-1) <= 0.07) {
+		t.Errorf("%d batches: %d bytes are estimated, and %.0f measured", key.batches, estimated, measured)
 	}
 }
 

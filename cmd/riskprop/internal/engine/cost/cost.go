@@ -100,6 +100,6 @@ type Speed struct{ Account, Update, Edge float64 }
 
 // SpeedOf returns the speed of the named arithmetic backend of package modular.
 func SpeedOf(path string) Speed {
-	known := map[string]Speed{"ifma": {0.25, 0.15, 0.014}, "avx2": {0.6, 0.28, 0.013}, "adx": {1, 0.56, 0.021}}
-	return cmp.Or(known[path], Speed{1.9, 0.94, 0.1})
+	known := map[string]Speed{"ifma": {0.26, 0.15, 0.014}, "avx2": {0.62, 0.28, 0.013}, "adx": {1.04, 0.56, 0.021}}
+	return cmp.Or(known[path], Speed{1.97, 0.94, 0.1})
 }

@@ -66,8 +66,8 @@ func TestBenchStopped(t *testing.T) {
 		clitest.ChdirTemp(t)
 		ctx, cancel := context.WithCancelCause(t.Context())
 		var stderr bytes.Buffer
-		stdout := &testbed.Trigger{Text: "  key 1 of 1", Do: func() error { cancel(cause); return nil }}
-		status := cli.Run(ctx, append([]string{"bench", "--key-bits=256", "--accounts=30"}, processes...), stdout, &stderr)
+		stdout := &testbed.Trigger{Text: "  key 1 of 2", Do: func() error { cancel(cause); return nil }}
+		status := cli.Run(ctx, append([]string{"bench", "--key-bits=256", "--repeat=2"}, processes...), stdout, &stderr)
 		if status != cli.StatusFailed ||
 			!strings.HasSuffix(stderr.String(), "riskprop: error: stopped: "+cause.Error()+"\n") {
 			t.Errorf("status %d: %s", status, stderr.String())

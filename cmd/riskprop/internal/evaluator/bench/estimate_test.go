@@ -29,8 +29,9 @@ func measuredSamples() *Report {
 				phase(propagate.Scores, 16, 100), phase(propagate.Packing, 4, 1), phase(propagate.Opening, 8, 1)},
 		}
 	}
+	key := keygenRun{cost: cost{Bytes: 1}} // negligible
 	return &Report{Parties: 4, Iterations: 3, Processors: 2, Server: &serverUsage{CPU: 6},
-		Runs: []runReport{run(128, 1), run(640, 5)}}
+		Keygen: &keygenReport{Runs: []keygenRun{key, key}}, Runs: []runReport{run(128, 1), run(640, 5)}}
 }
 
 // sampleSerial is a party's single-threaded time in seconds, for measuredSamples at 12,800
@@ -78,13 +79,14 @@ func TestEstimateOfASession(t *testing.T) {
 	const data = sampleSerial + (51-sampleSerial)/10 // seconds of computation in the data phase
 	// Fraction of the download that does not overlap with the upload. A party reads 3,800 MB.
 	const late = 1 - memory.Hidden
+	const trips = (7 + memory.KeyRounds) * memory.RoundTrips
 	for name, c := range map[string]struct {
 		Options
 		seconds float64
 	}{
 		"processors are the limit": {Options{}, data + 0.8 + 30 + 20 + 10 + 20 + late*3800/125},
 		"the line is":              {Options{Line: 8}, data + 100 + 3000 + 500 + 100 + 100 + late*3600},
-		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3800 + late*3600 + 21*8.388608},
+		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3800 + late*3600 + trips*8.388608},
 		"two workers":              {Options{Line: 1e6, Workers: 2}, data + 0.0008 + 60*(1-memory.Kept)/2 + 20 + late*0.0304},
 		"many workers":             {Options{Line: 1e6, Workers: 100}, data + 0.0008 + 60*memory.Kept + 20 + late*0.0304},
 		"workers outrun the line":  {Options{Workers: 100}, data + 0.8 + 24 + 4 + 10*memory.Kept + 20 + late*3800/125},
@@ -113,10 +115,17 @@ func TestEstimateOfAKey(t *testing.T) {
 		e := o.extrapolate(measured, 0)
 		near(t, "CPU", e.CPU, without.CPU+5)
 		near(t, "log", float64(e.Log), float64(without.Log)+4*20e6)
-		near(t, "session", e.Overlapped, without.Overlapped+20+memory.AlertRounds*0.003)
-		measured.verifiedKey = true
-		near(t, "verified", o.extrapolate(measured, 0).Overlapped, e.Overlapped+memory.VerifiedRounds*0.003)
+		near(t, "session", e.Session, without.Session+20)
 	}
+}
+
+// Only a session with alerts waits for the rounds of the comparison.
+func TestEstimateOfTheComparison(t *testing.T) {
+	o := &Options{Banks: 4, Accounts: 12_800, Processors: 10, RoundTrip: time.Millisecond}
+	measured := measuredSamples()
+	without := o.extrapolate(measured, 0).Session
+	measured.Runs[1].Phases = append(measured.Runs[1].Phases, phaseReport{Phase: propagate.Comparison})
+	near(t, "session", o.extrapolate(measured, 0).Session, without+memory.AlertRounds*0.003)
 }
 
 // Use small monthly samples, which exercise the same code as large ones. This also affects the

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -12,8 +13,11 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/naive"
 	"riskprop/cmd/riskprop/internal/engine/usage"
 	"riskprop/crypto/fixed"
+	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/local"
 	"riskprop/party/plain"
 	"riskprop/party/propagate"
 )
@@ -57,14 +61,28 @@ func compare(name, label string, estimate, own float64) naivePhase {
 	return p
 }
 
-// naive times and verifies one iteration of the naive implementation on a sample. It scales the
-// cost to all accounts and compares it with the last propagation.
-func (b *bench) naive(ctx context.Context, key *sharedKey, in *folders.Input) (*naiveReport, error) {
-	public, err := naive.NewKey(key.N, key.Parties)
+// newNaiveKey generates a key and returns every bank's result, sorted by bank. The naive
+// implementation needs all shares in one place, which a session's parties never allow.
+func (p *plan) newNaiveKey(ctx context.Context) (keys []*keygen.Done, err error) {
+	parties, err := local.Start(ctx, p.banks, client.Hooks{})
 	if err != nil {
 		return nil, err
 	}
-	s := &sample{ctx: ctx, key: public, shares: key.shares, threshold: key.Threshold}
+	defer func() { err = errors.Join(err, parties.Close()) }()
+	return parties.GenerateKey(ctx, new(p.terms.Keygen))
+}
+
+// naive times and verifies one iteration of the naive implementation on a sample. It scales the
+// cost to all accounts and compares it with the last propagation.
+func (b *bench) naive(ctx context.Context, in *folders.Input) (*naiveReport, error) {
+	keys, err := b.newNaiveKey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s, err := newSample(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
 	s.choose(in, b.terms, min(in.Accounts(), max(4, 3*sampleSize/len(in.Ledgers))))
 	runtime.GC()
 	if err := s.run(); err != nil {
@@ -137,6 +155,20 @@ type sample struct {
 	sums        []*big.Int
 	partials    [][]*big.Int
 	cost        operations
+}
+
+// newSample returns an empty sample that uses the key and the shares in keys.
+func newSample(ctx context.Context, keys []*keygen.Done) (*sample, error) {
+	key := keys[0].Key
+	public, err := naive.NewKey(key.N, key.Parties)
+	if err != nil {
+		return nil, err
+	}
+	s := &sample{ctx: ctx, key: public, threshold: key.Threshold}
+	for _, done := range keys {
+		s.shares = append(s.shares, done.Share)
+	}
+	return s, nil
 }
 
 // row describes the update of a sampled account's score. The sources field lists the account

@@ -31,8 +31,7 @@ type Report struct {
 	Naive      *naiveReport  `json:"naive,omitempty"`  // naive implementation's estimated cost for the last propagation
 	Seconds    float64       `json:"seconds"`          // duration of the whole benchmark
 
-	meanKey     int  // mean bytes that a party writes to generate a key; set by --estimate with --alert-share
-	verifiedKey bool // whether the sessions verify their keys; set with meanKey
+	meanKey int // mean bytes that a party writes to generate a key; set by --estimate
 }
 
 // keygenReport lists the measured key generations.
@@ -56,8 +55,7 @@ type runReport struct {
 	Edges    int           `json:"edges"` // distinct payer-payee pairs
 	Phases   []phaseReport `json:"phases"`
 	Rounds   cost          `json:"total"` // sum of Phases
-	// Around is the cost of process startup and shutdown, including reading the key and writing the
-	// scores.
+	// Around is the cost of process startup and shutdown, including writing the scores.
 	Around     *cost   `json:"start_and_end,omitempty"`
 	CPUAll     float64 `json:"all_cpu_seconds"` // total CPU time, including Around
 	Micros     float64 `json:"microseconds_per_account"`

@@ -59,12 +59,9 @@ func (e *estimateReport) sessionSeconds(w work) float64 {
 	later := float64(e.Iterations - 1)
 	data, encryption := w[propagate.Setup], w[propagate.Encryption]
 	sums := w[propagate.Scores].plus(-later, encryption)
-	rounds := float64(e.Iterations + 4)
-	if e.Key > 0 {
+	rounds := float64(e.Iterations + 4 + memory.KeyRounds)
+	if _, alerts := w[propagate.Comparison]; alerts {
 		rounds += memory.AlertRounds
-	}
-	if e.verifiedKey {
-		rounds += memory.VerifiedRounds
 	}
 	// These phases are not offloaded to workers.
 	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen])

@@ -16,7 +16,7 @@ func TestChainInReadme(t *testing.T) {
 	readme, err := os.ReadFile("../../../../../README.md")
 	clitest.Check(t, err)
 	clitest.ChdirTemp(t)
-	got := clitest.Run(t, "demo", "--session-version=4", "--key-bits=512", "--evidence=demo.rplog").Stdout
+	got := clitest.Run(t, "demo", "--key-bits=512", "--evidence=demo.rplog").Stdout
 	if table := chainTable.FindString(got); table == "" || !strings.Contains(string(readme), table) {
 		t.Errorf("the README does not have the table of\n%s", got)
 	}

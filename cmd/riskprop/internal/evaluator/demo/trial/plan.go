@@ -65,7 +65,7 @@ func (t Trial) plan(ca string) (*plan, error) {
 		return nil, err
 	}
 	p.consortium = consortium
-	p.quota = cost.Quota(manifest.Keygen(), manifest, data.Ledgers)
+	p.quota = cost.Quota(manifest, data.Ledgers)
 	shared = append(shared, disk.File{Path: "consortium.yaml", Data: consortium.Marshal()})
 	for _, name := range p.parties {
 		p.add(name, shared...)

@@ -100,7 +100,7 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 		clitest.Check(t, err)
 		want, err := c.want.Propagate(1)
 		clitest.Check(t, err)
-		want.Version, want.Session, want.KeySession = schema.ManifestVersion4, "trial", ""
+		want.Session = "trial"
 		want.KeyBits, want.Threshold, want.Covers, want.MaxRuns = 1024, 1, got.Covers, 1
 		if !reflect.DeepEqual(got.Fields(), want.Fields()) || !config.IsMonth(got.Covers) {
 			t.Errorf("%s:\n%v, want\n%v", c.flags, got.Fields(), want.Fields())

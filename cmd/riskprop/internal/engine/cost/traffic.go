@@ -9,31 +9,24 @@ import (
 )
 
 const (
-	// AlertRounds is the approximate number of rounds that key generation and comparison add to a
-	// session, as listed by the status command. Rounds completed by votes count twice.
-	AlertRounds = 150
+	// KeyRounds and AlertRounds are the approximate numbers of rounds that a 2048-bit key and the
+	// comparison add to a session, as listed by the status command. Rounds completed by votes count
+	// twice.
+	KeyRounds, AlertRounds = 40, 113
 	// flagRounds is the typical number of "flags" rounds; the actual number is data-dependent.
 	flagRounds = 20
 	// KeySeconds and ComparisonSeconds are the CPU seconds per byte written during key generation
 	// and comparison, measured with "bench --processes --alert-share 0.02 --banks 9".
 	KeySeconds, ComparisonSeconds = 5e-8, 2e-8
-
-	// VerifiedRounds is the number of rounds that protocol 7 adds to AlertRounds. It has four that
-	// verify the key and "masked", but neither the first "sieve" nor "confirm".
-	VerifiedRounds = 3
 	// VerifiedAccounts is the CPU time of verifying a key, as a multiple of [Speed.Account]. Both
 	// consist of exponentiations, and verifying takes a dealer about one second on avx2.
-	VerifiedAccounts = 1750
-	// VerifiedShare is the length of a verified key's shares relative to those of protocol 6, which
-	// are 80 bits shorter. The time of a partial decryption is proportional to it.
-	VerifiedShare = 1.035
+	VerifiedAccounts = 1700
 )
 
 // Key estimates the bytes that the busiest of n members, the first in the roster, writes during key
-// generation. It returns the mean and the 99th percentile. version is that of the propagation which
-// uses the key, since m does not say whether the key is verified.
-func Key(m schema.KeygenManifest, version uint8, n int) (mean, high int) {
-	candidate, verification, expected := KeyParts(m, version, n)
+// generation. It returns the mean and the 99th percentile.
+func Key(m schema.KeygenManifest, n int) (mean, high int) {
+	candidate, verification, expected := KeyParts(m, n)
 	// Candidate moduli are tested in batches. On average, 1.5 batches are wasted: half of the last
 	// one, and another that was prepared in advance.
 	spare := 3 * int(m.Batch) / 2
@@ -45,21 +38,12 @@ func Key(m schema.KeygenManifest, version uint8, n int) (mean, high int) {
 // KeyParts returns the terms of [Key]: the bytes for each candidate modulus, the bytes for
 // verifying the accepted one, and the expected number of candidates. They cover the rounds in
 // party/PROTOCOL.md, sections 2.2 to 2.6 and 4.8; the other rounds add little.
-func KeyParts(m schema.KeygenManifest, version uint8, n int) (candidate, verification, expected int) {
-	verified := schema.VersionFeatures(version).VerifiedKey
-	newForm := biprime.NewForm
-	if verified {
-		newForm = biprime.NewPublicForm
-	}
-	form, err := newForm(int(m.KeyBits), n)
+func KeyParts(m schema.KeygenManifest, n int) (candidate, verification, expected int) {
+	form, err := biprime.NewPublicForm(int(m.KeyBits), n)
 	if err != nil {
 		return 0, 0, 0 // a session with these parameters cannot start
 	}
 	candidate = (3*n + 3) * form.FieldWidth()
-	if !verified {
-		sieve := 2 * n * int(m.Threshold) * len(form.M.Bytes())
-		return candidate + sieve, 0, form.Expected
-	}
 	// A dealer sends each member a share of every mask and of one product, and broadcasts as many
 	// shares, with a commitment for each repetition.
 	const repetitions = 256
@@ -95,15 +79,15 @@ func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int)
 // Quota returns an upper estimate of the bytes that a bank writes, rounded up to a multiple of 10
 // MB. The size of key generation is random, so Quota budgets twice the 99th percentile. About one
 // run in 10,000 needs more.
-func Quota(keygen schema.KeygenManifest, m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
+func Quota(m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
 	const unit = 10_000_000
 	var accounts, edges int
 	for _, l := range ledgers {
 		accounts, edges = max(accounts, len(l.Accounts)), max(edges, l.Len())
 	}
-	_, key := Key(keygen, m.Version, len(ledgers))
+	_, key := Key(m.Keygen(), len(ledgers))
 	ciphertexts := accounts*(m.Iterations()*int(m.Periods)+len(ledgers)) + edges*(m.Iterations()+1)
 	comparison, _ := Comparison(m, len(ledgers), accounts)
-	size := int64(2*key+comparison) + int64(ciphertexts)*int64(keygen.KeyBits/4)
+	size := int64(2*key+comparison) + int64(ciphertexts)*int64(m.KeyBits/4)
 	return (size/unit + 1) * unit
 }
