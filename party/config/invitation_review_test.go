@@ -250,8 +250,6 @@ func TestReviewWarnsOfWeakerParameters(t *testing.T) {
 				want := ""
 				if j > i {
 					want = key + " 2030-07..2030-08"
-				} else if key == "version" {
-					want = "version 2030-09.." // every edition with version 3 draws a warning
 				}
 				if got != want {
 					t.Errorf("%s from %q to %q: %q, want %q", key, old, value, got, want)
@@ -434,10 +432,9 @@ func TestReviewOfKindsInVersion3(t *testing.T) {
 		return fileWith(t, withVersion(invitedTemplate, version)+"leave_out: "+kinds)
 	}
 	for _, c := range []struct{ old, version, next, want string }{
-		{"[fee-MONTH]", "3", "[fee]", "leave_out 2030-07.., version 2030-07.."},
+		{"[fee-MONTH]", "3", "[fee]", "leave_out 2030-07.."},
 		{"[fee-MONTH]", "4", "[fee-MONTH]", "leave_out 2030-07.."},
-		{"[fee]", "3", "[fee, fee-MONTH, fee-2031-01]",
-			"version 2030-07..2030-12, session 2031-01..2031-01, version 2031-02.."},
+		{"[fee]", "3", "[fee, fee-MONTH, fee-2031-01]", "session 2031-01..2031-01"},
 	} {
 		first := firstEdition(t)
 		first.Session = template("3", c.old)
@@ -445,34 +442,6 @@ func TestReviewOfKindsInVersion3(t *testing.T) {
 			Amendment{From: "2030-07", Session: template(c.version, c.next)})
 		if got != c.want {
 			t.Errorf("%+v: %q", c, got)
-		}
-	}
-}
-
-func TestReviewWarnsOnceOfAnUnverifiedKey(t *testing.T) {
-	three, four := firstEdition(t), firstEdition(t)
-	three.Session = fileWith(t, withVersion(invitedTemplate, "3"))
-	upgrade := Amendment{From: "2030-07", Session: four.Session}
-	downgrade := Amendment{From: "2030-07", Session: three.Session}
-	codes := Amendment{From: "2030-08", Codes: fileWith(t, invitedCodes+"# a new edition\n")}
-	for name, c := range map[string]struct {
-		accepted int
-		editions []Amendment
-		want     string
-	}{
-		"first join":              {0, []Amendment{three, codes}, "version .."},
-		"first join, version 4":   {0, []Amendment{four}, ""},
-		"first join, upgraded":    {0, []Amendment{three, upgrade}, "version ..2030-06"},
-		"first join, downgraded":  {0, []Amendment{four, downgrade}, "version 2030-07.."},
-		"nothing new":             {1, []Amendment{three}, ""},
-		"another change":          {1, []Amendment{three, codes}, "version 2030-08.."},
-		"upgrade":                 {1, []Amendment{three, upgrade}, ""},
-		"change after an upgrade": {2, []Amendment{three, upgrade, codes}, ""},
-		"downgrade":               {1, []Amendment{four, downgrade, codes}, "version 2030-07.."},
-	} {
-		got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, c.accepted, c.editions...)
-		if got != c.want {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
 }

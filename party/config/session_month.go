@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -62,7 +61,7 @@ func parseMonthly(file string, data []byte, month string) (*Session, error) {
 
 // parseTemplate parses a session template, with month in place of MONTH in the values of monthKeys.
 // Before version 4, MONTH is replaced in the whole text, even in a kind of payment. That cannot be
-// corrected, because banks with different releases must derive the same terms.
+// corrected, because a stored session must keep the terms that were signed.
 func parseTemplate(file string, data []byte, month string) (*Session, error) {
 	expanded := openSession(file, bytes.ReplaceAll(data, []byte(monthPlaceholder), []byte(month)))
 	if schema.VersionFeatures(expanded.sessionVersion()).LiteralKinds {
@@ -70,18 +69,7 @@ func parseTemplate(file string, data []byte, month string) (*Session, error) {
 		written.doc.month = month
 		return written.readSession()
 	}
-	s, err := expanded.readSession()
-	hasMonth := func(kind string) bool { return strings.Contains(kind, month) }
-	if err != nil || !slices.ContainsFunc(s.propagate.LeaveOut, hasMonth) {
-		return s, err
-	}
-	for _, kind := range openSession(file, data).texts("leave_out", schema.MaxKinds, schema.ValidateKind) {
-		if used := strings.ReplaceAll(kind, monthPlaceholder, month); used != kind {
-			s.Warnings = append(s.Warnings, fmt.Sprintf("%s: leave_out: version %d changes %q to %q: "+
-				"use version: 4, which keeps it as written", file, s.Version, kind, used))
-		}
-	}
-	return s, nil
+	return expanded.readSession()
 }
 
 // missingFileHint suggests a correction for a session file path that does not exist. It returns

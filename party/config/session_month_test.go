@@ -47,7 +47,7 @@ func TestOrdinarySessionKeepsPlaceholder(t *testing.T) {
 }
 
 // From version 4 on, a template keeps its kinds of payment as written. Earlier versions must give
-// the same terms as the releases that share their sessions, and warn of each changed kind.
+// the terms that their stored sessions have.
 func TestPlaceholderInKinds(t *testing.T) {
 	const rest = "kind: propagate\nsession: run-MONTH # such as run-2026-11\ncovers: MONTH\nperiods: 1\n" +
 		"delta: [0.8]\ndeadline: 20d after MONTH\nleave_out: [wages, %s]\n"
@@ -71,12 +71,6 @@ func TestPlaceholderInKinds(t *testing.T) {
 			}
 			if !reflect.DeepEqual(s.propagate, want.propagate) || !s.StartBy.Equal(want.StartBy) {
 				t.Errorf("version %d, %s:\n got %+v\nwant %+v", version, kind, s, want)
-			}
-			switch used := want.propagate.LeaveOut[0]; {
-			case used == kind && s.Warnings != nil:
-				t.Errorf("version %d, %s: %q", version, kind, s.Warnings)
-			case used != kind && (len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0], used)):
-				t.Errorf("version %d: %q does not name %s", version, s.Warnings, used)
 			}
 		}
 	}

@@ -54,7 +54,7 @@ func TestInitConfiguration(t *testing.T) {
 // the main terms.
 func TestJoinWithoutConfig(t *testing.T) {
 	t.Chdir(t.TempDir())
-	template := "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
+	template := "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
 	if err := os.WriteFile("run.yaml", []byte(template), 0o600); err != nil {
 		t.Fatal(err)
 	}
