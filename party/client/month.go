@@ -21,6 +21,7 @@ func MonthTerms(t config.Terms) month.Terms {
 		Month: t.Month, Session: t.Session.ID, Deadline: max(0, t.Session.Deadline.Unix()),
 		Retries: t.Version >= 2, Edition: uint32(t.Edition), Digest: t.Digest,
 		VerifiedKey: schema.VersionFeatures(t.Session.Version).VerifiedKey,
+		Outdated:    t.Outdated(), Repeat: t.Repeat,
 	}
 	if t.Consortium != nil {
 		terms.Members = t.Consortium.Roster().Names()
@@ -148,12 +149,6 @@ func (m *MonthReader) openStatement(head bus.Record) *month.Record {
 	if note == nil || note.Topic != schema.NoteReady {
 		return nil
 	}
-	return &month.Record{From: event.Slot.From, Note: true, Session: note.Name, Differs: *note != m.ReadyNote()}
-}
-
-// ReadyNote returns the note that tells peers on release 0.3.0 that a member is ready to run under
-// the month's terms.
-func (m *MonthReader) ReadyNote() schema.Note {
-	id := m.terms.Session.ID
-	return schema.Note{Topic: schema.NoteReady, Name: id, Digest: Outline(attemptManifest(m.terms, id, 0).Fields())}
+	expected := Outline(attemptManifest(m.terms, note.Name, 0).Fields())
+	return &month.Record{From: event.Slot.From, Note: true, Session: note.Name, Differs: note.Digest != expected}
 }

@@ -2,11 +2,14 @@ package client
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"riskprop/bus"
+	"riskprop/party"
 	"riskprop/party/config"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -19,6 +22,47 @@ func TermsOf(c *config.Consortium, id string) []config.Terms {
 	}
 	history := c.Invitation.History(month)
 	return slices.DeleteFunc(history, func(t config.Terms) bool { return !MonthTerms(t).Owns(id) })
+}
+
+// SignedTerms returns the terms under which this member began attempt id, without the absent
+// members. It returns assumed if those terms give the manifest that the member signed, or if no
+// edition of the invitation does.
+func (c *Client) SignedTerms(ctx context.Context, log bus.Log, id string, assumed config.Terms) (config.Terms, error) {
+	known := c.Config.Invitation.Consortium()
+	known.Invitation = c.Config.Invitation
+	members, err := ConsortiumOf(ctx, log, known, id)
+	if err != nil {
+		return assumed, err
+	}
+	signed, err := c.SignedManifest(ctx, log, id, members)
+	if err != nil {
+		return assumed, err
+	}
+	candidates := TermsOf(known, id)
+	for i := range candidates {
+		candidates[i].Consortium = members
+	}
+	for _, t := range slices.Insert(candidates, 0, assumed) {
+		if slices.Equal(attemptManifest(t, id, 0).Fields(), signed.Fields()) {
+			return t, nil
+		}
+	}
+	return assumed, nil
+}
+
+// SignedManifest returns the manifest with which this member began the propagation id among
+// members. It returns the zero value if the log has no such manifest that can be read.
+func (c *Client) SignedManifest(ctx context.Context, log bus.Log, id string,
+	members *config.Consortium) (schema.PropagateManifest, error) {
+	named := party.Session{Proto: schema.Propagate, ID: id, Roster: members.Roster()}
+	signed, err := session.SignedBy(ctx, log, named, c.Config.Name)
+	switch {
+	case err == nil:
+		return signed.Propagate, nil
+	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
+		err = nil
+	}
+	return schema.PropagateManifest{}, err
 }
 
 // Starts returns the start events and first-round heads of attempt id, in log order. It does not

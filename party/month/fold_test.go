@@ -120,12 +120,11 @@ func TestView(t *testing.T) {
 		{2, "a ready, bc spent", "spent 1: ready spent spent"},
 		{2, "ab ready, c paused", "waiting 1: ready ready paused*"},
 		{2, "c abort, abc paused try2", "waiting 2: paused paused paused"},
-		{1, "ab starting, c note", "waiting 1: starting starting noted*"},
-		{1, "abc note, ab ready, b note, c note old", "waiting 1: ready noted differs*"},
+		{1, "ab starting, c note old", "waiting 1: starting starting differs"},
 		{1, "abc head, a abort 1", "spent 1: aborted aborted aborted"},
 	} {
 		fold := month.New(month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c"},
-			Threshold: 1, Edition: 2, Retries: c.version == 2})
+			Threshold: 1, Edition: 2, Retries: c.version == 2, Outdated: c.version == 1})
 		for _, r := range parse(c.story) {
 			fold.Apply(r)
 		}

@@ -59,15 +59,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	if w.record, err = w.folders.Record(w.month); err != nil {
 		return s, err
 	}
-	watermark := w.files().Watermark(w.Session.Kind, w.Session.ID).Path
-	unused := w.record.Exists() && w.record.Session+w.record.Attempt.Session == ""
-	if !s.Terms.Retries && unused && store.Exists(watermark) {
-		w.record.Session = w.Session.ID // "riskprop party" has begun the only permitted attempt
-	}
 	s.Record = w.record
-	if w.record.Codes == "" { // the record may be from release 0.3.0, which stored neither Codes nor Visible
-		s.Record.Visible = w.showsReports
-	}
 	s.Damaged = store.CheckData(w.folders.Dir(w.month), store.DataFiles...) != nil
 	s.Results = w.reports.HasJointResult(w.month, w.record)
 	if w.record.Finished() && !s.Results && s.Terms.Owns(w.record.Session) {

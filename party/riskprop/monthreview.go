@@ -78,8 +78,7 @@ func (w *monthWork) tryExport(ctx context.Context) alarm.List {
 // warnIfFrozen warns if the export has changed too late for the session to use it. A dry run also
 // reports whether repeating the month with the new export would fail or raise alarms.
 func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step.Step) {
-	frozen := (next.Kind == step.TakePart && !s.Terms.Retries) || next.Kind == step.Done
-	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
+	if next.Kind != step.Done || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
 		return
 	}
 	w.notifier.WarnOnce("the export or its mapping has changed since %s began, but the results use the original: "+

@@ -21,7 +21,7 @@ import (
 	"riskprop/party/propagate"
 )
 
-// Party runs one session, a key generation or a propagation, on behalf of one member.
+// Party runs one session on behalf of one member.
 type Party struct {
 	Config  *config.Party
 	Session *config.Session // from [config.Parameters.Session] or a session file
@@ -47,7 +47,7 @@ type Party struct {
 // Trace has optional callbacks for monitoring a party. Calls to Observe do not overlap, but may
 // come from different goroutines. The other callbacks run on the goroutine that called Run.
 type Trace struct {
-	Loaded    func(*ledger.Ledger)    // called with the validated ledger, or with nil in a key generation
+	Loaded    func(*ledger.Ledger)    // called with the validated ledger
 	Connected func(*jet.Log)          // called once connected; do not use the log after Run returns
 	Observe   func(node.Event)        // called for each session event
 	Jobs      func(count func() Jobs) // called when workers are set up; count is safe for concurrent use

@@ -15,6 +15,10 @@ import (
 
 // propagate takes part in a propagation.
 func (r *run) propagate(ctx context.Context, log bus.Log) error {
+	readOnly, err := r.mayOnlyRead(ctx, log)
+	if err != nil {
+		return err
+	}
 	setup, err := r.setup(ctx, log)
 	if err != nil {
 		return err
@@ -29,7 +33,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	if setup.Key != nil {
 		r.outcome.Key = fmt.Sprintf("%x", setup.KeyID)
 	}
-	if err := r.runNode(ctx, log, machine); err != nil {
+	if err := r.runNode(ctx, log, machine, readOnly); err != nil {
 		if m, ok := propagate.Unaccepted(machine); ok && party.VerdictOf(err).Ended() {
 			r.reportMatching(setup.Manifest, m)
 			r.writeUnmatched(setup.Manifest, digest, m)

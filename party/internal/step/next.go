@@ -43,10 +43,11 @@ func Next(s Snapshot) Step {
 }
 
 // committed reports whether the bank may have sent scores in the session to which its data are
-// bound. It returns true for a session begun by release 0.3.0, because that release recorded
-// progress only on the log.
+// bound. Release 0.3.0 recorded progress only on the log, so its sessions count as committed until
+// the log has shown otherwise.
 func (s Snapshot) committed(bound string) bool {
-	return slices.Contains(s.Sent, bound) || s.Record.Finished() || s.Record.Attempt.Session != bound
+	unknown := s.Record.Attempt.Session != bound && s.Barred != bound
+	return slices.Contains(s.Sent, bound) || s.Record.Finished() || unknown
 }
 
 // reusable reports whether the prepared data can be used although their export has been deleted. A
@@ -150,20 +151,6 @@ func (s Snapshot) bind(session string) Step {
 
 func (s Snapshot) termsDigest() string { return hex.EncodeToString(s.Terms.Digest[:]) }
 
-// outdatedInputs reports whether a change in the inputs forbids sending scores from the prepared
-// data. If the terms allow only one attempt, the data cannot be replaced. Changes are then ignored,
-// unless the data reveal reported accounts that the settings now hide.
-func (s Snapshot) outdatedInputs() bool {
-	if s.Terms.Retries {
-		return s.stale()
-	}
-	return s.disclosesReports()
-}
-
-// disclosesReports reports whether the data reveal reported accounts that the current settings
-// would hide.
-func (s Snapshot) disclosesReports() bool { return s.Record.Visible && !s.Inputs.Visible }
-
 // attempt decides whether to continue or leave a session in which the bank has not sent scores.
 func (s Snapshot) attempt(session string) Step {
 	if s.Fold == nil {
@@ -179,13 +166,16 @@ func (s Snapshot) attempt(session string) Step {
 	mayHaveSent := s.hasStanding(view, month.Sent, month.Done) && !s.Sending
 	// A returning bank must not resume an attempt that the others have abandoned.
 	givenUp := s.Terms.Spare > 0 && !current && !s.Fold.Attempt(session).Failed()
-	inputsChanged := s.outdatedInputs() && !mayHaveSent
-	outdated := otherTerms || inputsChanged || s.Unusable == session || givenUp
+	inputsChanged := s.stale() && !mayHaveSent
+	outdated := otherTerms || inputsChanged || s.Unusable == session || s.Barred == session || givenUp
 	canContinue := !outdated && s.Ended != session
 	closed := s.Fold.Attempt(session).Closed()
 	scoresSent := current && s.Fold.Scored(view)
-	irreplaceable := scoresSent || (!s.Terms.Retries && !otherTerms)
 	switch {
+	case current && otherTerms && s.hasStanding(view, month.Done):
+		return s.finish(session) // the bank has lost its records, and the terms were changed afterwards
+	case s.Barred == session && s.Terms.Outdated:
+		return s.conclude(schema.MonthFailed, Step{Kind: Outdated, Session: session})
 	case canContinue && current && s.dropouts(view) != 0:
 		return Step{Kind: Withdraw, Session: session, Absent: s.dropouts(view)}
 	case canContinue:
@@ -197,9 +187,9 @@ func (s Snapshot) attempt(session string) Step {
 			released.Failed = session
 		}
 		return Step{Kind: Save, Record: released}
-	case s.Refused == session && irreplaceable:
+	case s.Refused == session && scoresSent:
 		return s.unbind()
-	case s.Ended != session && irreplaceable:
+	case s.Ended != session && scoresSent:
 		return s.conclude(schema.MonthFailed, Step{Kind: Hold, Session: session})
 	}
 	return Step{Kind: Withdraw, Session: session}
@@ -229,14 +219,16 @@ func (s Snapshot) finish(session string) Step {
 		return Step{Kind: Connect}
 	case s.Mode == DryRun:
 		return Step{Kind: Checked, Session: session}
-	case s.Ended == session, s.Unusable == session && s.Fold.Seat(session, s.Self).Differs:
+	}
+	differs := s.Fold.Seat(session, s.Self).Differs
+	switch {
+	case s.Ended == session, s.Barred == session, s.Unusable == session && differs:
 		return s.conclude(schema.MonthSpent, Step{Kind: Spent, Session: session})
 	case s.Refused == session && !s.Record.Finished():
 		return s.unbind()
 	case s.Unusable == session:
 		return Step{Kind: Fail, Session: session}
-	case s.Sending && s.disclosesReports(),
-		s.Sending && known && (s.outdatedInputs() || s.Record.Attempt.Terms != s.termsDigest()):
+	case s.Sending && (!known || s.stale() || differs || s.Record.Attempt.Terms != s.termsDigest()):
 		return Step{Kind: Hold, Session: session}
 	}
 	last := s.Fold.Last(s.Self)

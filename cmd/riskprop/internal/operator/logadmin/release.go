@@ -91,11 +91,7 @@ func (f *forgetter) release(ctx context.Context, id *config.Identity, live *jet.
 		return err
 	}
 	outcome.Result = outcomeReleased
-	if found.hasKey {
-		f.Warn("the log %s contains a key generation: "+
-			"the key share will be lost with the log unless saved with riskprop key export",
-			log.Name)
-	}
+	f.warnOfKey(log.Name, found)
 	if !f.Yes || slices.Contains(found.released, id.Name) {
 		return nil
 	}
@@ -115,6 +111,14 @@ func (f *forgetter) saveHeads(ctx context.Context, live *jet.Log, outcome *logOu
 	}
 	outcome.Heads = f.party.HeadsFile(outcome.Log)
 	return nil
+}
+
+// warnOfKey warns that deleting the log also deletes the bank's share of a separately generated key.
+func (s *commandState) warnOfKey(log string, found firstHeads) {
+	if found.hasKey {
+		s.Warn("the log %s contains a key generation: "+
+			"the key share will be lost with the log unless saved with riskprop key export", log)
+	}
 }
 
 // firstHeads summarizes a log's verified round 0 heads, for deciding whether the log may be
