@@ -5,11 +5,11 @@
 //   - doctor.go runs the checks and writes their findings.
 //   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
 //   - access.go checks that the owner of the party's folder can read the files in it.
-//   - consortium.go reports the fingerprint, the thresholds, and months with mismatched keys.
+//   - consortium.go reports the fingerprint, the thresholds, outdated terms and mismatched keys.
 //   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
-//   - months.go selects the log to check, and checks last month's log and the bank's past sessions.
+//   - months.go selects the log to check, and checks the open months and the bank's past sessions.
 //   - line.go measures upload speed and reads the latest records.
 //   - operator.go checks what only the operator sees: account limits, streams and replicas.
 //
@@ -129,6 +129,7 @@ func (c *checker) checkAll(ctx context.Context) {
 		return
 	}
 	c.checkConsortium()
+	c.checkVersions()
 	c.checkIdentity(ctx)
 	if c.id != nil {
 		defer c.id.Wipe()

@@ -19,7 +19,6 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/ledger"
 )
 
 // checkConfiguration reads the party's configuration, which the remaining checks need.
@@ -131,16 +130,7 @@ func (c *checker) checkData() {
 		c.unknown("data", "the files in %s can be read, but not checked without the consortium", dir)
 		return
 	}
-	l, err := input.Read(ledger.DefaultRules().Compacted(), c.party.Name, c.roster.Names())
-	switch current, refused := input.Read(config.Parameters{}.Rules().Compacted(), c.party.Name, c.roster.Names()); {
-	case refused == nil && err == nil:
-		l = current
-	case refused == nil:
-		current.Warnings = []string{"sessions with version: 1 reject this data: " + err.Error()}
-		l, err = current, nil
-	case err == nil:
-		l.Warnings = []string{"sessions with version: 2 or later reject this data: " + refused.Error()}
-	}
+	l, err := input.Read(config.Parameters{}.Rules().Compacted(), c.party.Name, c.roster.Names())
 	if err != nil {
 		flags := "--config " + human.ShellWord(c.config)
 		if c.session != "" {
@@ -258,7 +248,6 @@ func (c *checker) checkState() {
 // checkKeys checks the folder for key shares, which is optional, and the shares in it.
 func (c *checker) checkKeys(ctx context.Context) {
 	if c.party.Keys == "" {
-		c.ok("keys", "no folder is configured, and none is needed")
 		return
 	}
 	c.checkPrivate("keys", c.party.Keys)

@@ -156,6 +156,9 @@ func (j *joiner) review(ctx context.Context) error {
 	for _, w := range warnings {
 		j.Warn("%s, %s", w.Phrase(), w.Detail)
 	}
+	if cause, remedy := client.UpgradeNotice(v, review.Now); cause != "" {
+		j.Warn("%s: %s", cause, remedy)
+	}
 	if own := j.party.Monthly; own != nil && !own.Learn && v.Learns() {
 		j.Note("The method neighbourhood works best with a model of your past reports: to train one, set learn: true "+
 			"and reports: hidden under monthly in %s. Until then, the initial scores come from the mapping.", j.file)

@@ -9,8 +9,8 @@
 // The remaining time is estimated from completed rounds of the same kind. Rounds of a kind that has
 // not been measured yet have no estimate.
 //
-// Before version 3 of the session file, a propagation uses the key of a separate key generation.
-// That session is read first, because reading the propagation requires the public key.
+// A stored propagation of version 1 or 2 used the key of a separate key generation. That session is
+// read first, because reading the propagation requires the public key.
 package status
 
 import (
@@ -35,6 +35,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/keygen"
 	"riskprop/party/month"
+	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -77,6 +78,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if !o.Watch || !u.Live() || id == "" || o.Session.Terms() != nil {
 		defer c.ReportOutages(ctx, r.outage)()
 	}
+	if cause, remedy := client.UpgradeNotice(c.Consortium.Invitation, time.Now()); cause != "" && o.Session == "" {
+		u.Warn("%s: %s", cause, remedy)
+	}
 	if o.Session == "" && o.Month == "" {
 		return r.showMonths(ctx)
 	}
@@ -101,6 +105,7 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 	}
 	var s *session.Description
 	if file != nil {
+		r.notice = file.Notice()
 		s, err = r.reconcile(ctx, file)
 	} else {
 		s, err = r.find(ctx, id)
@@ -144,6 +149,7 @@ type run struct {
 	live        atomic.Pointer[jet.Log] // JetStream handle underlying the log field
 	known       *config.Consortium      // consortium with all its known rosters
 	month       *month.View             // month being shown, or nil
+	notice      string                  // why the session file being shown can no longer start, or ""
 	partTimeout time.Duration
 }
 
@@ -299,6 +305,9 @@ var ErrNoResult = errors.New("the session has ended without a result")
 func (r *run) write(s session.Status) error {
 	if r.month != nil {
 		return r.writeMonth(s)
+	}
+	if r.notice != "" && s.State != session.Ended && s.Senders(propagate.Encryption) < len(s.Members) {
+		r.screen.UI.Warn("%s", r.notice)
 	}
 	if !r.JSON {
 		r.screen.UI.Text(s.Text(r.All))

@@ -102,6 +102,8 @@ func headline(v month.View) string {
 		}
 	}
 	switch {
+	case v.Outdated:
+		return "cannot run until its terms are upgraded"
 	case v.Phase == month.PhaseSpent:
 		return "has ended without a result"
 	case v.Phase == month.PhaseExpired:

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/month"
+	"riskprop/party/propagate"
 	"riskprop/party/session"
 )
 
@@ -28,11 +29,15 @@ func Combine(v month.View, s session.Status) Month {
 	if s.State == session.Silent {
 		return Month{View: v}
 	}
+	if v.Outdated && s.Senders(propagate.Encryption) == len(s.Members) { // not every bank announces its scores
+		v.Outdated = false
+		v.Action = ""
+	}
 	v.Banks = slices.Clone(v.Banks)
 	for i := range v.Banks {
 		bank := &v.Banks[i]
 		switch {
-		case v.Phase == month.PhaseDone:
+		case v.Phase == month.PhaseDone, v.Outdated:
 		case s.State == session.Ended:
 			bank.Awaited, bank.Action = false, ""
 		case v.Phase == month.PhaseRunning && slices.Contains(s.Awaited, bank.Name):
