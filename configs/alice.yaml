@@ -10,5 +10,4 @@ monitor: [http://127.0.0.1:8222]     # for riskprop doctor, where it can be reac
 data: data/alice                    # accounts.csv and transactions.csv
 scores: scores/alice                # results go to scores/alice/<session>/scores.csv
 hub_limit: 100                      # the method neighbourhood lowers the scores of accounts with more counterparties
-keys: keys/alice                    # only for sessions of version 2: imported backups of key shares
 # Behind a firewall (wss://, proxy) or on a provider's servers (creds), see docs/nats.md.

@@ -10,4 +10,3 @@ monitor: [http://127.0.0.1:8222]     # for riskprop doctor, where it can be reac
 data: data/bob                    # accounts.csv and transactions.csv
 scores: scores/bob                # results go to scores/bob/<session>/scores.csv
 hub_limit: 100                      # the method neighbourhood lowers the scores of accounts with more counterparties
-keys: keys/bob                    # only for sessions of version 2: imported backups of key shares

@@ -167,7 +167,6 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 			"run":     "Run it:",
 			"log":     "Operate the log:",
 			"results": "Investigate the results:",
-			"earlier": "Use the formats of earlier releases:",
 			"other":   "Other:",
 		},
 		kong.ConfigureHelp(helpOptions),

@@ -72,8 +72,7 @@ type commandLine struct {
 	Request requestCommand         `cmd:"" group:"results" help:"Write requests to other banks about cases, or read one."`
 	Compare results.CompareOptions `cmd:"" group:"results" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
-	Key keyCommand `cmd:"" group:"earlier" help:"Show, export and import a member's key share."`
-
+	Key        keyCommand        `cmd:"" group:"other" help:"Show, export and import a stored key share."`
 	Help       helpCommand       `cmd:"" group:"other" help:"Show help for a command."`
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
 	Print      versionCommand    `cmd:"" group:"other" name:"version" help:"Print the version."`
@@ -97,7 +96,7 @@ type logCommand struct {
 }
 
 type keyCommand struct {
-	Show   participate.KeyOptions    `cmd:"" answer:"" help:"Show the key shared by version 1 or 2 sessions."`
+	Show   participate.KeyOptions    `cmd:"" answer:"" help:"Show the key of a stored key generation."`
 	Export participate.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
 	Import participate.ImportOptions `cmd:"" help:"Import a key share from a backup file."`
 }

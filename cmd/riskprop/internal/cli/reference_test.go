@@ -28,7 +28,7 @@ func TestCLIReference(t *testing.T) {
 		commandIndex(root) + "\n## Global flags\n" + described.table(root) +
 		strings.NewReplacer("'s ", "'s ", "'", "`").Replace(referenceConventions) +
 		"\n## Exit status\n" + statusTable(epilogue(root))
-	for _, command := range root.Leaves(true) {
+	for _, command := range referenced(root) {
 		page += commandSection(command, described)
 	}
 	if *updateReference {
@@ -56,7 +56,7 @@ an error only if files remain unwritten or undeleted.
 
 | Flag | Effect |
 |---|---|
-| '--json' | Writes one JSON value to standard output, and all text to standard error; 'replay' writes one value per line. A command that fails early writes no JSON, so check the exit status first. See [outputs](outputs.md). Every command accepts it, except 'server', 'worker', 'log watch', 'gen', 'audit export', 'audit grant', 'key export', 'key import', 'help', 'completion' and 'version'. |
+| '--json' | Writes one JSON value to standard output, and all text to standard error; 'replay' writes one value per line. A command that fails early writes no JSON, so check the exit status first. See [outputs](outputs.md). Every command accepts it, except 'server', 'worker', 'log watch', 'gen', 'audit export', 'audit grant', 'help', 'completion' and 'version'. |
 | '--quiet' | Suppresses progress and status messages. Warnings, errors, JSON and results remain, such as a verdict, a status table or a fingerprint. With '--json', the JSON is the only result. |
 | '--json-logs' | For services: every message is a JSON line on standard error. |
 
@@ -80,10 +80,16 @@ an error only if files remain unwritten or undeleted.
 A crash ends the process with SIGABRT (status 134 in a shell), without a core dump.
 `
 
+// referenced returns the commands of the reference. It omits the key commands, which only an
+// upgraded consortium needs, and which docs/versions.md describes.
+func referenced(root *kong.Node) []*kong.Node {
+	return slices.DeleteFunc(root.Leaves(true), func(command *kong.Node) bool { return command.Parent.Name == "key" })
+}
+
 // commandIndex lists the commands by group.
 func commandIndex(root *kong.Node) (text string) {
 	title := ""
-	for _, command := range root.Leaves(true) {
+	for _, command := range referenced(root) {
 		separator := ", "
 		if group := command.ClosestGroup(); group.Title != title {
 			title = group.Title
