@@ -11,28 +11,15 @@ import (
 	"riskprop/party"
 )
 
-// biprimality is a round that tests whether each modulus N is a product of two primes (PROTOCOL.md,
-// sections 2.6 and 2.7; [BF97, section 3]). Every party raises the test bases to its piece of the
-// exponent (N-p-q+1)/4 and broadcasts the powers.
-//
-// The type implements two rounds. "biprime" applies a single test, with base 4, to the moduli that
-// survived trial division. This rejects nearly all bad moduli. "confirm" retests the rest with
-// enough bases, derived from the transcript, for an error probability of at most 2^-κ. That bound
-// assumes gcd(N, p+q-1) = 1, which the theta round checks. In protocol 7 the verification takes the
-// place of "confirm".
+// biprimality is the round that tests whether each modulus N is a product of two primes
+// (PROTOCOL.md, section 2.6; [BF97, section 3]). Every party raises the base 4 to its piece of the
+// exponent (N-p-q+1)/4 and broadcasts the powers. This single test rejects nearly all bad moduli
+// that survived trial division. The first modulus that passes is then verified.
 type biprimality struct {
 	*setup
 	stats     Stats
 	survivors []modulus
-	confirm   bool
-}
-
-// bases returns the number of bases with which each modulus is tested.
-func (r *biprimality) bases() int {
-	if r.confirm {
-		return biprime.Tests(int(r.manifest.Kappa))
-	}
-	return 1
+	bases     int // number of bases for each modulus; 1, except in confirm
 }
 
 func (r *biprimality) width() int { return (r.form.Bits + 7) / 8 }
@@ -43,30 +30,22 @@ func (r *biprimality) Plan() party.Plan {
 		Purpose: "The banks test which of the remaining moduli is the product of two primes.",
 		Public:  "shares of a biprimality test",
 	}
-	name := "biprime"
-	if r.confirm {
-		name = "confirm"
-		about.Purpose = "The banks retest the moduli that passed, until the chance of error is negligible."
-	}
-	return r.plan(name, about, r.stats, party.EachToAll(r.n, r.width(), len(r.survivors)*r.bases()))
+	return r.plan("biprime", about, r.stats, party.EachToAll(r.n, r.width(), len(r.survivors)*r.bases))
 }
 
 func (r *biprimality) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	transcript := s.Transcript()
+	return r.powers(s, slices.Repeat([]*big.Int{biprime.ScreenBase()}, len(r.survivors)))
+}
+
+// powers broadcasts the party's powers of bases, which are ordered as in values.
+func (r *biprimality) powers(s *party.Secrets, bases []*big.Int) iter.Seq2[party.Chunk, error] {
 	ns := make([]*big.Int, len(r.survivors))
 	exponents := make([]*big.Int, len(r.survivors))
 	for c, m := range r.survivors {
 		ns[c] = m.n
 		exponents[c] = biprime.Exponent(s.Self()+1, m.n, m.pieces[0], m.pieces[1])
 	}
-	bases := slices.Repeat([]*big.Int{biprime.ScreenBase()}, len(ns))
-	if r.confirm {
-		bases = nil
-		for index := range r.bases() {
-			bases = append(bases, biprime.Bases(transcript[:], ns, index)...)
-		}
-	}
-	powers := modular.ExpBatch(bases, slices.Repeat(exponents, r.bases()), slices.Repeat(ns, r.bases()))
+	powers := modular.ExpBatch(bases, slices.Repeat(exponents, r.bases), slices.Repeat(ns, r.bases))
 	return broadcast(powers, r.width())
 }
 
@@ -80,7 +59,7 @@ func (r *biprimality) Verify(_ party.Message, data []byte) error {
 // and so on.
 func (r *biprimality) values(data []byte) ([]*big.Int, error) {
 	var values []*big.Int
-	for range r.bases() {
+	for range r.bases {
 		for c, m := range r.survivors {
 			at := len(values) * r.width()
 			v := new(big.Int).SetBytes(data[at : at+r.width()])
@@ -113,12 +92,10 @@ func (r *biprimality) Next(in party.Inbox) (party.Round, error) {
 	switch {
 	case len(passed) == 0:
 		return r.newAttempt(r.stats), nil
-	case r.verifies():
-		return newCommit(r.setup, r.stats, passed[0]), nil
-	case r.confirm:
-		return &share{newDerivation(r.setup, r.stats, passed[0].n), passed[0].pieces}, nil
+	case !r.verifies():
+		return r.afterUnverifiedTest(passed), nil
 	}
-	return &biprimality{setup: r.setup, stats: r.stats, survivors: passed, confirm: true}, nil
+	return newCommit(r.setup, r.stats, passed[0]), nil
 }
 
 // checkUnits checks that every value is a unit modulo N, as any power of a unit must be. A product
@@ -147,7 +124,7 @@ func (r *biprimality) checkUnits(values [][]*big.Int) error {
 
 // passes reports whether candidate c passes the test with every base.
 func (r *biprimality) passes(values [][]*big.Int, c int) bool {
-	for index := range r.bases() {
+	for index := range r.bases {
 		if !biprime.Passes(r.survivors[c].n, column(values, index*len(r.survivors)+c)) {
 			return false
 		}

@@ -12,16 +12,13 @@ import (
 )
 
 // candidates is the round in which every party generates its additive pieces of the candidate
-// primes p and q, whose residues come from the sieve or, in protocol 7, are public. It shares the
+// primes p and q, whose residues modulo M, a product of small primes, are public. It shares the
 // pieces over a field larger than N (PROTOCOL.md, section 2.4; [BF97, section 2]). It also shares
 // zero with degree 2t, to mask the product of shares in the moduli round. Each party sends its
 // pieces to itself; the others receive only shares.
 type candidates struct {
 	*setup
-	// units holds two lists of this party's shares modulo M, which are to be multiplied
-	// element-wise (see sieve). In each list, entry 2c is for candidate c's p, and entry 2c+1 is
-	// for its q. The lists are empty for an auditor, and absent in protocol 7.
-	units [][]*big.Int
+	units [][]*big.Int // set only by afterSieve
 }
 
 // Offsets of one candidate's values within a message. pieceP and pieceQ appear only in the message
@@ -72,27 +69,18 @@ func (r *candidates) share(out shareLists, stream io.Reader, secret *big.Int, de
 	out.add(shamir.Share(stream, secret, degree, r.n, r.form.Field), r.fieldWidth)
 }
 
-// residues returns this party's additive pieces of p mod M and q mod M for each candidate. They are
-// called b_i in PROTOCOL.md, and are 0 unless the party is among the first 2t+1. Public residues
-// belong to the first party alone.
+// residues returns this party's additive pieces of p mod M and q mod M for each candidate, called
+// b_i in PROTOCOL.md. The residues are public, and belong to the first party alone.
 func (r *candidates) residues(self int) []*big.Int {
-	if r.verifies() {
-		a, b := new(big.Int), new(big.Int)
-		if self == 0 {
-			a.Mod(r.public.Residues[0], r.form.M)
-			b.Mod(r.public.Residues[1], r.form.M)
-		}
-		return slices.Repeat([]*big.Int{a, b}, r.batch)
+	if !r.verifies() {
+		return r.sievedResidues(self)
 	}
-	residues := mulMod(r.units[0], r.units[1], r.form.M)
-	lambda := new(big.Int)
-	if self < r.multipliers() {
-		lambda = shamir.Lagrange(shamir.Points(r.multipliers()), r.form.M)[self]
+	a, b := new(big.Int), new(big.Int)
+	if self == 0 {
+		a.Mod(r.public.Residues[0], r.form.M)
+		b.Mod(r.public.Residues[1], r.form.M)
 	}
-	for _, residue := range residues {
-		residue.Mod(residue.Mul(residue, lambda), r.form.M)
-	}
-	return residues
+	return slices.Repeat([]*big.Int{a, b}, r.batch)
 }
 
 func (r *candidates) Verify(_ party.Message, data []byte) error {

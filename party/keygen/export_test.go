@@ -4,6 +4,7 @@ import (
 	"math/big"
 	"testing"
 
+	"riskprop/crypto/biprime"
 	"riskprop/party"
 	"riskprop/schema"
 )
@@ -13,6 +14,7 @@ import (
 func AfterTheta(t *testing.T, n *big.Int, values []*big.Int) string {
 	t.Helper()
 	s := &setup{n: len(values), t: 1, manifest: schema.KeygenManifest{Kappa: 80}}
+	s.form = &biprime.Form{M: big.NewInt(1)}
 	r := newTheta(s, n)
 	in := party.Inbox{Self: -1, Broadcast: make([][]byte, len(values))}
 	for i, value := range values {

@@ -250,7 +250,11 @@ func (f *forgery) fakeTests(n *big.Int) deviation {
 		if m.to != party.Everybody || (m.round != "biprime" && m.round != "confirm") {
 			return
 		}
-		survivors := m.state.(*search).test.(*biprimality).survivors
+		test := m.state.(*search).test
+		if retest, ok := test.(*confirm); ok {
+			test = retest.biprimality
+		}
+		survivors := test.(*biprimality).survivors
 		for i, value := range m.values {
 			if survivors[i%len(survivors)].n.Cmp(n) != 0 {
 				continue

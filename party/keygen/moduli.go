@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"math/big"
+	"slices"
 
 	"riskprop/crypto/shamir"
 	"riskprop/party"
@@ -96,7 +97,7 @@ func (r *moduli) Next(in party.Inbox) (party.Round, error) {
 	}
 	stats := r.stats
 	stats.Tested += len(survivors)
-	return &biprimality{setup: r.setup, stats: stats, survivors: survivors}, nil
+	return &biprimality{setup: r.setup, stats: stats, survivors: survivors, bases: 1}, nil
 }
 
 // open interpolates the modulus of every candidate. It returns an error if a modulus does not have
@@ -125,4 +126,25 @@ func column(lists [][]*big.Int, c int) []*big.Int {
 		elements[i] = list[c]
 	}
 	return elements
+}
+
+// combine returns the element-wise linear combination of lists modulo m. It treats coefficients
+// above m/2 as negative. This makes the Lagrange coefficients for points 1, 2, … small, so
+// multiplying by them is cheap.
+func combine(lists [][]*big.Int, coefficients []*big.Int, m *big.Int) []*big.Int {
+	out, half := make([]*big.Int, len(lists[0])), new(big.Int).Rsh(m, 1)
+	coefficients = slices.Clone(coefficients)
+	for j, c := range coefficients {
+		if c.Cmp(half) > 0 {
+			coefficients[j] = new(big.Int).Sub(c, m)
+		}
+	}
+	for k := range out {
+		sum, term := new(big.Int), new(big.Int)
+		for j, list := range lists {
+			sum.Add(sum, term.Mul(list[k], coefficients[j]))
+		}
+		out[k] = sum.Mod(sum, m)
+	}
+	return out
 }

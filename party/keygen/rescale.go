@@ -14,9 +14,9 @@ import (
 // rounds then run again. After this second pass, θ is Δ^-1 mod N for every key, which saves one
 // exponentiation per decryption.
 //
-// If the modulus was verified, each party also adds N·μ for a random μ of extraBits bits. The
-// second θ does not reveal μ, so a party that has shared a false piece of φ(N) cannot predict its
-// effect on the key, and the prove round fails.
+// Each party also adds N·μ for a random μ of extraBits bits. The second θ does not reveal μ, so a
+// party that has shared a false piece of φ(N) cannot predict its effect on the key, and the prove
+// round fails.
 type rescale struct {
 	*derivation
 	theta      *big.Int

@@ -11,20 +11,17 @@ import (
 // the next. Test messages are broadcasts and preparation messages are private, so the two can share
 // a round without ambiguity:
 //
-//	sieve  candidates  moduli   biprime               the first batch
-//	                   sieve    candidates  moduli    the second, …
+//	candidates  moduli      biprime              the first batch
+//	            candidates           moduli      the second, …
 //
-// With t = 1, an attempt thus typically takes two rounds instead of four. With t > 1, preparation
-// also includes sieve-reduce rounds, so the next test may have to wait for it. In protocol 7,
-// preparation is only the candidates round. The overlap wastes one batch: once a modulus is found,
-// the next batch is dropped without publishing its moduli. A search round is named after its test
-// step, or after its preparation step if no test is running.
+// An attempt thus typically takes two rounds instead of three. The overlap wastes one batch: once a
+// modulus is found, the next batch is dropped without publishing its moduli. A search round is
+// named after its test step, or after its preparation step if no test is running.
 type search struct {
 	*setup
 	stats Stats       // totals for the batches tested so far
 	test  party.Round // current batch's round (moduli or biprimality); nil if no test is running
-	// prepare is the sieve, reduce or candidates round that is preparing the next batch. Once that
-	// batch is ready, prepare holds its moduli round.
+	// prepare is the round that prepares the next batch or, once that is ready, its moduli round.
 	prepare party.Round
 }
 
@@ -33,13 +30,12 @@ func (s *setup) newAttempt(stats Stats) *search {
 	return &search{setup: s, stats: stats, prepare: s.newBatch()}
 }
 
-// newBatch returns the first round that prepares a batch of candidates. Verified factors have
-// public residues, and so need no sieve.
+// newBatch returns the first round that prepares a batch of candidates.
 func (s *setup) newBatch() party.Round {
-	if s.verifies() {
-		return &candidates{setup: s}
+	if !s.verifies() {
+		return &sieve{s}
 	}
-	return &sieve{s}
+	return &candidates{setup: s}
 }
 
 // rounds returns the rounds that send messages now: the test, the preparation, or both.

@@ -13,9 +13,8 @@ import (
 // theta is the round in which every party broadcasts S_i mod N, where S_i is the sum of the shares
 // it received in the product round (PROTOCOL.md, section 2.10; [TNO19]). The S_i are a degree-t
 // sharing of Δ⁴·φ(N)·β over the integers, with Δ = n!. Interpolating them modulo N reveals θ, in
-// which the random β masks φ(N). If θ is not a unit, N is discarded, which enforces the condition
-// gcd(N, p+q-1) = 1 of [BF97]. The search then resumes, unless N was verified: in that case every
-// failure ends the session, so that a cheat gets only one attempt.
+// which the random β masks φ(N). θ must be a unit, which enforces the condition gcd(N, p+q-1) = 1
+// of [BF97]. Every failure ends the session, so that a cheat gets only one attempt.
 type theta struct {
 	*derivation
 	pass       int
@@ -57,7 +56,7 @@ func (r *theta) Next(in party.Inbox) (party.Round, error) {
 	}
 	theta, err := r.math.Theta(values)
 	switch {
-	case errors.Is(err, paillier.ErrDiscard) && !r.verifies():
+	case errors.Is(err, paillier.ErrDiscard) && !r.verifies(): // earlier protocols resume the search
 		return r.newAttempt(r.stats), nil
 	case err != nil:
 		return nil, r.inconsistent(err)

@@ -61,8 +61,8 @@ func (r *tracedRound) Next(in party.Inbox) (party.Round, error) {
 				return nil, err
 			}
 		}
-		if tested, ok := current.test.(*biprimality); ok && tested.confirm {
-			r.trace.addConfirm(tested, in)
+		if tested, ok := current.test.(*confirm); ok {
+			r.trace.addConfirm(tested.biprimality, in)
 		}
 	}
 	switch found := next.(type) {
