@@ -11,9 +11,8 @@ import (
 )
 
 // accept is the round in which each member either accepts the result of transaction matching, by
-// signing an empty head, or aborts. It exists from protocol 5 on; see PROTOCOL.md, section 3.1. A
-// mismatch is visible only to the two banks concerned, so without this round the other banks would
-// start sending scores before learning of it.
+// signing an empty head, or aborts. See PROTOCOL.md, section 3.1. A mismatch is visible only to
+// the two banks concerned, so without this round the others would continue before learning of it.
 type accept struct{ *agreed }
 
 func (r *accept) Plan() party.Plan {
@@ -36,15 +35,14 @@ func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 func (r *accept) Verify(party.Message, []byte) error { panic("propagate: accept has no messages") }
 
 func (r *accept) Next(party.Inbox) (party.Round, error) {
-	if r.Manifest.OwnKey() {
-		return r.generateKey()
+	if !r.Manifest.OwnKey() {
+		return &scores{agreed: r.agreed}, nil
 	}
-	return &scores{agreed: r.agreed}, nil
+	return r.generateKey()
 }
 
 // Unaccepted reports whether m is a member's machine in the accept round, and if so returns the
-// matching result. From protocol 5 on, a session stops in that round if the banks' data differ too
-// much.
+// matching result. A session stops in that round if the banks' data differ too much.
 func Unaccepted(m *party.Machine) (ledger.Matching, bool) {
 	if r, ok := m.Round().(*accept); ok && r.self >= 0 {
 		return r.report.Matching, true

@@ -1,19 +1,16 @@
 package propagate
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 
 	"riskprop/party"
 	"riskprop/schema"
 )
 
 // agree is the round in which every member broadcasts its manifest, its account count and a
-// commitment to its input; see PROTOCOL.md, section 3.1. Before protocol 6, transactions are also
-// matched in this round.
+// commitment to its input; see PROTOCOL.md, section 3.1.
 //
 // Each party also sends itself its ledger digest, its [ledger.Rules.HubLimit] and the tags (keyed
 // hashes) of its transactions. After a restart, it uses this message to reject changed input and to
@@ -42,13 +39,7 @@ func (r *agree) Plan() party.Plan {
 				Whole: true, Pinned: r.Manifest.Neighbourhood})
 	}
 	if !r.Manifest.OwnKey() {
-		tags, collect := r.tagMessages()
-		plan.Messages = append(plan.Messages, tags...)
-		plan.Collect = collect
-		plan.About.Summary = "the terms, and payment tags"
-		plan.About.Purpose += " " + aboutMatch().Purpose
-		plan.About.Sealed = aboutMatch().Sealed
-		slices.SortFunc(plan.Messages, func(a, b party.Message) int { return cmp.Or(a.From-b.From, a.To-b.To) })
+		r.planTags(&plan)
 	}
 	return plan
 }
@@ -92,9 +83,7 @@ func (r *agree) Verify(message party.Message, data []byte) error {
 	if message.To == message.From {
 		return nil
 	}
-	// A private message holds a peer's transaction tags. These normally go to the plan's collector
-	// instead of to Verify.
-	if message.To != party.Everybody {
+	if message.To != party.Everybody { // a peer's tags (see planTags), if they bypass the collector
 		return r.checkTags([]tagPart{{tags: data}})
 	}
 	theirs, err := schema.Decode[schema.Announcement](data, maxAnnouncement)
@@ -134,10 +123,10 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 	if err := r.checkCeilings(announced); err != nil {
 		return nil, err
 	}
-	if r.Manifest.OwnKey() {
-		return party.Hybrid(r.n, next), nil
+	if !r.Manifest.OwnKey() {
+		return next.Next(in) // in holds the tags too
 	}
-	return next.Next(in)
+	return party.Hybrid(r.n, next), nil
 }
 
 // checkCeilings returns a [party.Refusal] if a member announced more accounts than its ceiling

@@ -6,12 +6,15 @@
 //
 // [ledger.Rules] define income and the treatment of accounts that have none. The neighbourhood
 // method runs the same rounds over both directions of each edge, with different weights.
-// PROTOCOL.md, section 3, specifies the protocol, and SECURITY.md states its guarantees.
+// PROTOCOL.md, sections 3 and 4, specifies the protocol, and SECURITY.md states its guarantees.
 //
 // # Rounds
 //
-//	agree        compare manifests; each pair of banks finds the transactions that both list
-//	accept       from protocol 5 on: every bank accepts the matching result or aborts
+//	agree        compare manifests
+//	seal-*       exchange post-quantum keys; see [party.Hybrid]
+//	match        each pair of banks finds the transactions that both list
+//	accept       every bank accepts the matching result or aborts
+//	…            generate and verify the session's key; see package keygen
 //	scores.z.i   exchange re-randomized ciphertexts of the scores needed for iteration i of period z
 //	final        pack several final scores into each ciphertext c, and publish only the residue
 //	             c mod N, which does not depend on the scores
@@ -20,12 +23,11 @@
 //
 // From the open round on, the session can continue as long as a majority of members is present.
 //
-// Protocols 6 and 7 (PROTOCOL.md, section 4) match transactions in a separate match round after
-// [party.Hybrid], and run the rounds of package keygen after accept. With alert_share they open
-// only each bank's alerts, and require all members until the release round:
+// With alert_share, a session opens only each bank's alerts, and requires all members until the
+// release round:
 //
 //	mask         t other banks (its helpers) encrypt masks for each bank's (the owner's) values
-//	masked       from protocol 7 on: every bank confirms the masks that it has read
+//	masked       every bank confirms the masks that it has read
 //	open         each owner decrypts its masked values
 //	deal, add.e  secret-share the bits of the masked values and masks, and subtract the masks
 //	flags.j      open the results of comparisons with a public ladder of thresholds

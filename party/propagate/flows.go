@@ -68,13 +68,12 @@ func (s *setup) buildFlows(m ledger.Matching, orders [][]uint32) []flows {
 			}
 		}
 		f.incomes = s.incomes(m, z)
-		// The order of an account's incomes breaks ties when weights are rounded. From protocol 5
-		// on, incomes are sorted before renumbering, which gives ledger order. Protocol 4 sorts
-		// after renumbering, so the order depends on the session's tags.
+		// The order of an account's incomes breaks ties when weights are rounded. Sorting them
+		// before renumbering gives ledger order.
 		if reconciles(s.Manifest) {
 			f.arrange(s.accounts())
 			f.renumber(s.accounts(), numbers)
-		} else {
+		} else { // protocol 4's order depends on the session's tags
 			f.renumber(s.accounts(), numbers)
 			f.arrange(s.accounts())
 		}

@@ -11,8 +11,7 @@ import (
 	"riskprop/schema"
 )
 
-// initialWidth is the size in bytes of an initial score in a party's message to itself, from
-// protocol 5 on.
+// initialWidth is the size in bytes of an initial score in a party's message to itself.
 const initialWidth = 8
 
 // initialScores returns the fixed-point plaintext scores with which this party's accounts enter the
@@ -30,7 +29,7 @@ func (a *agreed) initialScores() []uint64 {
 // 3.2.
 func (s *setup) encodeInitial(initial []uint64) []byte {
 	if !schema.VersionFeatures(s.Manifest.Version).PlainInitial {
-		return s.embed(len(initial), func(i int) uint64 { return initial[i] }).Append(nil)
+		return s.embedInitial(initial)
 	}
 	data := make([]byte, 0, initialWidth*len(initial))
 	for _, score := range initial {

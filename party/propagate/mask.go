@@ -118,10 +118,10 @@ func (r *mask) Next(in party.Inbox) (party.Round, error) {
 	if in.Self >= 0 {
 		next.agreed = r.shuffled([32]byte(in.Private[in.Self]))
 	}
-	if schema.VersionFeatures(r.Manifest.Version).ConfirmsMasks {
-		return &masked{next}, nil
+	if !schema.VersionFeatures(r.Manifest.Version).ConfirmsMasks {
+		return next, nil
 	}
-	return next, nil
+	return &masked{next}, nil
 }
 
 // join reconstructs each ciphertext as quotient·N + residue.

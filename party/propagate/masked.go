@@ -6,9 +6,9 @@ import (
 	"riskprop/party"
 )
 
-// masked is the round without messages between mask and open, from protocol 7 on; see PROTOCOL.md,
-// section 4.10. Its heads carry the transcript, so they show that all members have read the same
-// masks. Without it, the log could have two helpers decrypt one ciphertext under different masks.
+// masked is the round without messages between mask and open; see PROTOCOL.md, section 4.10. Its
+// heads carry the transcript, so they show that all members have read the same masks. Without it,
+// the log could have two helpers decrypt one ciphertext under different masks.
 type masked struct{ next *open }
 
 func (r *masked) Plan() party.Plan {

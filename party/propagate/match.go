@@ -11,8 +11,7 @@ import (
 )
 
 // match is the round in which each pair of members exchanges tags to find the transactions that
-// both list; see PROTOCOL.md, section 3.1. Protocol 6 runs it once hybrid encryption is set up.
-// Earlier protocols include it in the agree round.
+// both list; see PROTOCOL.md, section 3.1. It runs once hybrid encryption is set up.
 type match struct {
 	*setup
 	announced []int // number of accounts announced by each member
@@ -88,13 +87,10 @@ func (r *match) Next(in party.Inbox) (party.Round, error) {
 		}
 		next.setup = r.withoutEdges()
 	}
-	if reconciles(r.Manifest) {
-		return &accept{next}, nil
+	if !reconciles(r.Manifest) {
+		return next.skipAccept()
 	}
-	if err := next.checkPolicies(); err != nil {
-		return nil, err
-	}
-	return &scores{agreed: next}, nil
+	return &accept{next}, nil
 }
 
 // match finds the edges that both banks list, and fills in the fields of next that depend on the

@@ -2,9 +2,7 @@ package propagate
 
 import (
 	"bytes"
-	"math/big"
 
-	"riskprop/crypto/paillier"
 	"riskprop/party/ledger"
 )
 
@@ -51,17 +49,4 @@ func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
 		return Removed, ledger.Edge{}
 	}
 	return Unchanged, ledger.Edge{}
-}
-
-// InitialScores decodes own, a party's message to itself in the first scores round of protocol 4.
-// The message holds unrandomized ciphertexts, 1 + N·score. The results are in units of
-// 2^-score_bits.
-func InitialScores(key *paillier.Key, own []byte) []*big.Int {
-	width := key.Ring().Width()
-	scores := make([]*big.Int, len(own)/width)
-	for i := range scores {
-		score := new(big.Int).SetBytes(own[i*width : (i+1)*width])
-		scores[i] = score.Div(score, key.N)
-	}
-	return scores
 }

@@ -38,28 +38,10 @@ func Phases(m schema.PropagateManifest) []string {
 	switch {
 	case opensOnlyAlerts(m):
 		return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Comparison, Opening}
-	case m.OwnKey():
-		return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Opening}
+	case !m.OwnKey():
+		return []string{Setup, Encryption, Scores, Packing, Opening}
 	}
-	return []string{Setup, Encryption, Scores, Packing, Opening}
-}
-
-// PackingRound returns the number of the round in which members pack their final scores, in
-// protocols 4 and 5.
-func PackingRound(m schema.PropagateManifest) int {
-	return EncryptionRound(m) + int(m.Periods)*m.Iterations()
-}
-
-// EncryptionRound returns the number of the first scores round in protocols 4 and 5. It does not
-// apply to protocol 6, where key generation takes a variable number of rounds.
-func EncryptionRound(m schema.PropagateManifest) int { return len(firstRounds(m)) }
-
-// firstRounds returns the names of the setup rounds in protocols 4 and 5.
-func firstRounds(m schema.PropagateManifest) []string {
-	if reconciles(m) {
-		return []string{"agree", "accept"}
-	}
-	return []string{"agree"}
+	return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Opening}
 }
 
 // setupPlan returns the plan of a round in the Setup phase. The caller adds any messages.

@@ -18,8 +18,8 @@ import (
 	"riskprop/schema"
 )
 
-// Config holds a party's inputs to a propagation. Key, KeyID and Share must be unset in protocol 6,
-// which generates its own key.
+// Config holds a party's inputs to a propagation. Key, KeyID and Share must be unset, unless the
+// manifest names a key_session.
 type Config struct {
 	Manifest schema.PropagateManifest
 	Roster   *schema.Roster
@@ -38,12 +38,6 @@ type Config struct {
 func Rules(m schema.PropagateManifest) ledger.Rules {
 	return ledger.Rules{OwnFunds: m.OwnFunds, LeaveOut: m.LeaveOut, Outside: m.Outside, Reconcile: reconciles(m),
 		Neighbourhood: m.Neighbourhood, MinAmount: fixed.Units(m.MinAmount)}
-}
-
-// reconciles reports whether the session uses the matching rules and accept round introduced in
-// protocol 5.
-func reconciles(m schema.PropagateManifest) bool {
-	return schema.VersionFeatures(m.Version).Reconciles
 }
 
 // Validate checks that the manifest is valid and consistent with the roster, key and ledger. The
@@ -134,10 +128,10 @@ func PerCiphertext(m schema.PropagateManifest, keyBits int) (int, error) {
 
 // keyBits returns the size of the session's key.
 func (c Config) keyBits() int {
-	if c.Manifest.OwnKey() {
-		return int(c.Manifest.KeyBits)
+	if !c.Manifest.OwnKey() {
+		return c.Key.N.BitLen()
 	}
-	return c.Key.N.BitLen()
+	return int(c.Manifest.KeyBits)
 }
 
 // setup holds the read-only session parameters shared by all rounds.
@@ -149,8 +143,8 @@ type setup struct {
 	perCiphertext int // scores in one packed ciphertext
 	slotBits      int
 
-	// These fields describe the key that a protocol 6 session generates. Like Key and Share, they
-	// are set afterwards in a copy of the setup.
+	// These fields describe the key that the session generates. Like Key and Share, they are set
+	// afterwards in a copy of the setup.
 	generated *keygen.Done
 	signs     *paillier.Signs
 }
@@ -212,10 +206,9 @@ func randomizerStreams(secrets *party.Secrets, name func(i int) int) func(i int)
 }
 
 // unmark randomizes the Jacobi symbols of the ciphertexts in v, which could otherwise be used to
-// trace them. It does nothing before protocol 6. Element i's randomness is derived from name(i),
-// which must be unique within the round.
+// trace them. Element i's randomness is derived from name(i), which must be unique in the round.
 func (s *setup) unmark(secrets *party.Secrets, name func(i int) int, v *modular.Vector) *modular.Vector {
-	if s.signs == nil {
+	if s.signs == nil { // the key is from a key_session
 		return v
 	}
 	return s.signs.Randomize(func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("sign %d", name(i))) }, v)

@@ -22,8 +22,7 @@ const tagWidth = 32
 // isLeftOut reports whether an amount tag marks its edge as excluded by the rules.
 func isLeftOut(tag [16]byte) bool { return tag == [16]byte{} }
 
-// marginTag returns the amount tag of a margin entry (payments booked just outside the period),
-// from protocol 5 on.
+// marginTag returns the amount tag of a margin entry (payments booked just outside the period).
 func marginTag() [16]byte { return [16]byte{15: 1} }
 
 // peerOf returns the member on the other side of one of the party's edges; see
@@ -157,7 +156,7 @@ type PeerCounts struct {
 	Agreed        int // edges that both banks list with the same amount
 	OnlyHere      int // edges that only this bank lists
 	OnlyThere     int // edges that only the peer lists
-	AmountsDiffer int // edges that both list with different amounts; protocol 4 drops these
+	AmountsDiffer int // edges that both list with different amounts
 	LeftOut       int // edges that either bank excludes under the session's rules
 }
 

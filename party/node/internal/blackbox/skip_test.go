@@ -48,7 +48,8 @@ func newPropagation(t *testing.T, version uint8) *propagation {
 	manifest := schema.PropagateManifest{Version: version, Session: "run", Roster: w.roster.Digest(), KeySession: "s",
 		Key: keys[0].Machine.Round().(*keygen.Done).ID, Periods: 2, Delta: []uint64{fixed.Delta(0.5, 16), fixed.Delta(0.25, 16)},
 		ScoreBits: 16, WeightBits: 16, MaxEdges: 1000}
-	p := &propagation{world: w, first: propagate.EncryptionRound(manifest), final: propagate.PackingRound(manifest)}
+	p := &propagation{world: w, first: propagate.EncryptionRound(manifest)}
+	p.final = p.first + int(manifest.Periods)*manifest.Iterations()
 	for i, f := range folders {
 		l, err := ledger.Read(propagate.Rules(manifest), f.Bank, w.roster.Names(),
 			ledger.File{Name: "accounts.csv", Data: f.Accounts}, ledger.File{Name: "transactions.csv", Data: f.Transactions})
