@@ -9,10 +9,9 @@ import (
 	"riskprop/crypto/seal"
 )
 
-// NewHybridKeys is like [NewSessionKeys], but for protocol 6. The keys it returns are used until
-// the [Hybrid] key exchange finishes. The key for the member's messages to itself is derived from
-// the identity's seed instead of by X25519, so those messages have post-quantum protection from the
-// start.
+// NewHybridKeys returns the keys that a member uses until the [Hybrid] key exchange finishes. It
+// extends [NewSessionKeys]: the key for the member's messages to itself is derived from the
+// identity's seed instead of by X25519, so they have post-quantum protection from the start.
 func NewHybridKeys(id *Identity, session Session, input [32]byte) (SessionKeys, error) {
 	keys, err := NewSessionKeys(id, session, input)
 	if self, member := session.Roster.Index(id.name); member && err == nil {

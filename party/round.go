@@ -112,8 +112,8 @@ type Message struct {
 
 	// Withheld marks a broadcast whose parts are written only after all the round's heads are on
 	// the log. Heads contain the parts' digests, so each sender commits to its message before
-	// seeing the others. Before protocol 7 a part does not name its sender, so a cheat can still
-	// commit to a copy of another member's part. The round must not be a [Releaser].
+	// seeing the others. A part names its sender (see [schema.Features.BoundParts]), so a cheat
+	// cannot commit to a copy of another member's part. The round must not be a [Releaser].
 	Withheld bool
 	// Fresh marks a party's message to itself that contains new random data, which another instance
 	// of the party could not reproduce. The copy on the log takes precedence and is returned by

@@ -41,7 +41,7 @@ const (
 	Regular Kind = iota // ends the sender's contribution to the round, or aborts the session
 	Vote                // proposes to complete the round without the listed members
 	Page                // lists parts that do not fit in the head that follows
-	Noted               // holds a [Note] or a [MonthEvent] (protocol 6 and later)
+	Noted               // holds a [Note] or a [MonthEvent]
 )
 
 // Head is the signed record that ends a member's turn in a round. It lists all parts the member
@@ -60,14 +60,13 @@ type Head struct {
 	// Protocol is the head's protocol version; 0 means the constant [Protocol]. When [Open] returns
 	// a head that it could not decode or validate, all other fields are zero.
 	Protocol uint8 `msgpack:"-"`
-	// Note is the content of a head of kind Noted. Before protocol 6, notes are sent as aborts, and
-	// [Open] parses Note from the abort's reason.
+	// Note is the content of a head of kind Noted; see also parseLegacyAbort.
 	Note *Note `msgpack:"-"`
 
 	Month *MonthEvent `msgpack:"-"` // month event that a Noted head carries instead of a Note, or nil
 }
 
-// head6 is the protocol 6 wire format of heads other than votes and month events.
+// head6 is the wire format of heads other than votes and month events.
 type head6 struct {
 	Base Head
 	Code string // value of Abort.Code, which Base does not encode
@@ -92,7 +91,7 @@ type Ref struct {
 type Abort struct {
 	Culprit string // the member that broke the protocol, or empty
 	Reason  string // human-readable explanation, sanitized by Printable
-	Code    string `msgpack:"-"` // optional cause, such as AbortDeadline; usually empty before protocol 6
+	Code    string `msgpack:"-"` // optional cause, such as AbortDeadline
 }
 
 // envelope is the signed wrapper in which a head is stored on the log. Payload is the encoded Head.
@@ -247,7 +246,7 @@ func decodeHead(signed envelope) (head Head, err error) {
 	return head, err
 }
 
-// decodeTyped decodes a protocol 6 payload other than a vote.
+// decodeTyped decodes a head6 or a monthHead.
 func decodeTyped(payload []byte) (head6, error) {
 	wire, err := Decode[head6](payload, MaxHead)
 	if err == nil {

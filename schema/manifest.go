@@ -9,8 +9,7 @@ import (
 	"strings"
 )
 
-// KeygenManifest holds the parameters of a key generation. All members broadcast the same one in
-// round 0.
+// KeygenManifest holds the parameters of a key generation; see [PropagateManifest.Keygen].
 type KeygenManifest struct {
 	Version   uint8
 	Session   string
@@ -116,15 +115,6 @@ const MaxDeadline = 253402300799
 
 // Field is one field of a manifest as text, for display and for [Compare].
 type Field struct{ Name, Value string }
-
-// Fields returns the fields of the manifest, with the names that a configuration file uses.
-func (m KeygenManifest) Fields() []Field {
-	return []Field{
-		{"version", decimal(uint32(m.Version))}, {"session", m.Session}, {"roster", hexText(m.Roster)},
-		{"key_bits", decimal(m.KeyBits)}, {"threshold", decimal(m.Threshold)}, {"kappa", decimal(m.Kappa)},
-		{"batch", decimal(m.Batch)}, {"trial_to", decimal(m.TrialTo)}, {"deadline", deadlineText(m.Deadline)},
-	}
-}
 
 // Fields returns the fields of the manifest, with the names that a configuration file uses.
 func (m PropagateManifest) Fields() []Field {

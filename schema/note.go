@@ -3,12 +3,10 @@ package schema
 import (
 	"errors"
 	"slices"
-	"strings"
 )
 
 // Note is a statement that a member makes outside any session. It is stored as a head of kind
-// Noted, in round 0 of a key generation session that is never run. Releases before protocol 6 write
-// an abort there instead, with [Note.Text] as its reason.
+// Noted, in round 0 of a key generation session that is never run.
 type Note struct {
 	Topic  string
 	Name   string
@@ -40,28 +38,13 @@ func noteWords(topic string) (first, second string) {
 	return "", ""
 }
 
-// Text returns the note in the free-text form used before protocol 6.
+// Text returns the note as one line, which must be [Printable].
 func (n Note) Text() string {
 	first, second := noteWords(n.Topic)
 	return first + n.Name + second + n.Digest
 }
 
-// parseLegacyAbort derives h.Abort.Code and h.Note from the abort's reason text, since protocols 4
-// and 5 have no fields for them.
-func (h *Head) parseLegacyAbort() {
-	if strings.Contains(h.Abort.Reason, "the deadline ") {
-		h.Abort.Code = AbortDeadline
-	}
-	for _, topic := range []string{NoteReady, NoteProbe, NoteRetire} {
-		first, second := noteWords(topic)
-		rest, begins := strings.CutPrefix(h.Abort.Reason, first)
-		if name, digest, found := strings.Cut(rest, second); begins && found {
-			h.Note = &Note{topic, name, digest}
-		}
-	}
-}
-
-// validateTyped checks the fields added in protocol 6: the abort code, note and month event.
+// validateTyped checks the abort code, note and month event.
 func (h *Head) validateTyped(slot Slot) error {
 	codes := []string{"", AbortDeadline, "blame", "refused", "split", "disagree", "missing", "unfit", "failed"}
 	switch {

@@ -1,11 +1,8 @@
 package schema
 
-import (
-	"errors"
-	"fmt"
-)
+import "errors"
 
-// Key generation parameters that are fixed from protocol 6 on, and so are not in the manifest.
+// Key generation parameters that are fixed, and so are not in the manifest.
 const (
 	ownKappa   = 80
 	ownBatch   = 384
@@ -27,17 +24,12 @@ func (m PropagateManifest) Keygen() KeygenManifest {
 // here.
 func (m PropagateManifest) validateKey() error {
 	switch {
-	case m.OwnKey() && (m.KeySession != "" || m.Key != [32]byte{}):
+	case !m.OwnKey():
+		return m.validateKeySession()
+	case m.KeySession != "" || m.Key != [32]byte{}:
 		return errors.New("a session of this version generates its own key: remove key_session")
-	case m.OwnKey():
-		k := m.Keygen()
-		k.Threshold = max(k.Threshold, 1)
-		return k.Validate(MaxMembers)
-	case m.KeyBits > 0 || m.Threshold > 0:
-		return errors.New("key_bits and threshold of a propagation need version: 4")
 	}
-	if err := ValidateSession(m.KeySession); err != nil {
-		return fmt.Errorf("key_session: %w", err)
-	}
-	return nil
+	k := m.Keygen()
+	k.Threshold = max(k.Threshold, 1)
+	return k.Validate(MaxMembers)
 }

@@ -15,7 +15,7 @@ type PartBody struct {
 	// Mark is an authentication tag by which a restarted party recognizes an encrypted part as its
 	// own. Successful decryption does not prove authorship, because the recipient has the same
 	// encryption key. Such a mark is meaningless to other members. In a broadcast, Mark is zero,
-	// except that a withheld part of protocol 7 has a public digest of its subject.
+	// except that a withheld part has a public digest of its subject.
 	Mark [16]byte
 }
 
