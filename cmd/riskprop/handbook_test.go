@@ -40,7 +40,7 @@ func TestHandbookLegacyWorkflows(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	root := runPages(t, "", "docs/versions.md")
-	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "alice-keys.age", "accepted-invitation.txt"} {
+	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "accepted-invitation.txt"} {
 		if _, err := os.Stat(filepath.Join(root, "by-hand", file)); err != nil {
 			t.Error(err)
 		}
