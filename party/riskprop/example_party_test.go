@@ -19,7 +19,7 @@ func ExampleParty_Run() {
 		log.Fatal(err)
 	}
 	defer nc.Close()
-	session, err := riskprop.Parameters{Version: 4, Covers: "2026-Q4", MaxRuns: 1}.Session("run-1", 1)
+	session, err := riskprop.Parameters{Covers: "2026-Q4", MaxRuns: 1}.Session("run-1", 1)
 	if err != nil {
 		log.Fatal(err)
 	}
