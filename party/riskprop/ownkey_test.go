@@ -160,7 +160,7 @@ func TestOwnKeyKeepsRangeErrorsLocal(t *testing.T) {
 		t.Fatal(err)
 	}
 	lied := make(chan error)
-	go func() { lied <- alice.runNode(t.Context(), log, machine) }()
+	go func() { lied <- alice.runNode(t.Context(), log, machine, false) }()
 	ended := b.runParties(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil)
 	if err := <-lied; err != nil {
 		t.Fatal(err)
