@@ -104,7 +104,9 @@ func TestUnverifiedSessionDoesNotResumeBeforeItsScores(t *testing.T) {
 // The others' scores do not oblige alice to send hers.
 func TestUnverifiedSessionIsRefusedAfterOthersHaveSent(t *testing.T) {
 	forEarlierVersions(t, func(t *testing.T, b *banks) {
-		b.runEarlier(t, "run.yaml", func(_ string, slot schema.Slot) bool { return slot.From == "alice" || isHead(slot) })
+		b.runEarlier(t, "run.yaml", func(_ string, slot schema.Slot) bool {
+			return slot.From == "alice" || isHead(slot)
+		})
 		b.wantRefusal(t, "run.yaml")
 	})
 }
@@ -127,6 +129,21 @@ func TestUnverifiedSessionFinishesOnceItCounts(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The refusal tells the banks to start a session of version 4. The refused session can never send
+// scores, so it must not take that session's place under max_runs.
+func TestUnverifiedSessionCountsOnlyWithScores(t *testing.T) {
+	forEarlierVersions(t, func(t *testing.T, b *banks) {
+		next := b.limitedSession(t, "next", "")
+		if !b.admits(t, next, nil) {
+			t.Error("a session without scores counts as a run")
+		}
+		b.runEarlier(t, "run.yaml", stopsAt(firstScores, isHead))
+		if b.admits(t, next, nil) {
+			t.Error("a session with scores does not count as a run")
+		}
+	})
 }
 
 // Parts are unsigned, so the operator or a member with its login could have written them.
@@ -164,7 +181,8 @@ func TestAbortedUnverifiedSessionGivesItsVerdict(t *testing.T) {
 	for version := 1; version <= 3; version++ {
 		b := newEarlierBanks(t, version)
 		b.edit(t, "run.yaml", "run.yaml", "mismatch: fail")
-		b.write(t, "charlie/transactions.csv", strings.Replace(b.read(t, "charlie/transactions.csv"), "acc-b1", "acc-b9", 1))
+		const payments = "charlie/transactions.csv"
+		b.write(t, payments, strings.Replace(b.read(t, payments), "acc-b1", "acc-b9", 1))
 		err := b.runReducers(t, b.forAll("run.yaml"), func(round string, slot schema.Slot) bool {
 			return slot.From == "alice" && (round == "accept" || round == firstScores)
 		})
