@@ -245,7 +245,7 @@ func TestFiles(t *testing.T) {
 		"scores: group":                    {"scores ok", peers},
 		"keys: group":                      {"keys warning mode 0750", peers},
 		"state: file":                      {"state FAILED file", peers},
-		"keys:":                            {"keys ok none is needed", peers},
+		"keys:":                            {peers},
 		"keys: file":                       {"keys FAILED not a folder", peers},
 		"keys: open":                       {"keys warning mode 0755", peers},
 		"keys: junk":                       {"keys ok (files: 1)", "keys FAILED not an encrypted file", peers},
