@@ -269,8 +269,9 @@ func TestEveryRoundDescribesItself(t *testing.T) {
 	roundsByType := map[string]string{
 		"party.sealKeys": "seal-keys", "party.sealSecrets": "seal-secrets", "party.Ended": "",
 		"keygen.agree": "agree", "keygen.search": "", "keygen.sieve": "sieve", "keygen.reduce": "sieve-reduce",
-		"keygen.candidates": "candidates", "keygen.moduli": "moduli", "keygen.biprimality": "biprime confirm",
-		"keygen.share": "share", "keygen.product": "product", "keygen.theta": "theta", "keygen.rescale": "rescale",
+		"keygen.candidates": "candidates", "keygen.moduli": "moduli", "keygen.biprimality": "biprime",
+		"keygen.confirm": "confirm",
+		"keygen.share":   "share", "keygen.product": "product", "keygen.theta": "theta", "keygen.rescale": "rescale",
 		"keygen.prove": "prove", "propagate.agree": "agree", "propagate.match": "match", "propagate.accept": "accept",
 		"propagate.ownKey": "", "propagate.scores": "scores", "propagate.final": "final", "propagate.mask": "mask",
 		"propagate.open": "open stand-in", "propagate.deal": "deal", "propagate.add": "add",
