@@ -21,7 +21,7 @@ func MonthTerms(t config.Terms) month.Terms {
 		Month: t.Month, Session: t.Session.ID, Deadline: max(0, t.Session.Deadline.Unix()),
 		Retries: t.Version >= 2, Edition: uint32(t.Edition), Digest: t.Digest,
 		VerifiedKey: schema.VersionFeatures(t.Session.Version).VerifiedKey,
-		Outdated:    t.Outdated(), Repeat: t.Repeat,
+		Outdated:    t.Outdated(),
 	}
 	if t.Consortium != nil {
 		terms.Members = t.Consortium.Roster().Names()
@@ -117,6 +117,7 @@ func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*
 	case err == nil:
 		absent, _ := m.Absent(slot.Session)
 		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session, absent).Fields())
+		record.Unverified = !schema.VersionFeatures(signed.Propagate.Version).VerifiedKey
 	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
 		// An unreadable manifest is not fatal here, since a server replica may be lagging. The
 		// session's first round waits for the manifest and validates it.

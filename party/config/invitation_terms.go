@@ -21,7 +21,6 @@ type Terms struct {
 	Version    int         // invitation format version for this month: 1 or 2
 	Edition    int         // number of editions in the whole invitation
 	MaxRuns    int         // maximum runs of the month; the default is 1, or 0 (no limit) in version 1
-	Repeat     bool        // whether Session repeats the month
 
 	// Digest is a hash of the version, log name, manifest, Codes, start_by, ceilings and
 	// mean_score, independent of their formatting. It is zero if Month precedes the first edition.
@@ -41,7 +40,7 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	month = s.propagate.Covers
 	t := v.terms(max(month, v.months[0]))
 	result := Terms{Month: month, Session: s, Consortium: c, Version: t.version(), Edition: len(v.months),
-		MaxRuns: int(t.maxRuns(s)), Repeat: v.repeats(month)[s.ID].number > 0, Codes: t[codesSection].codes.digest()}
+		MaxRuns: int(t.maxRuns(s)), Codes: t[codesSection].codes.digest()}
 	if c == nil {
 		return result, nil
 	}

@@ -1,8 +1,11 @@
 package config
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
+
+	"golang.org/x/tools/txtar"
 
 	"riskprop/schema"
 )
@@ -27,9 +30,13 @@ func (s *Session) Notice() string {
 	case s.file == parametersFile:
 		remedy = "leave Parameters.Version at 0, and use a new session id"
 	case s.Kind == schema.Keygen:
-		remedy = "skip this key generation; in the propagation's file, set version: 4, and remove key_session"
+		remedy = "move its key_bits and threshold to the propagation's file, set version: 4 there, and remove key_session"
 	case s.KeySession() != "":
-		remedy = "set version: 4, remove key_session, and use a new session id"
+		remedy = "set version: 4, replace key_session with the key_bits and threshold of that key generation, " +
+			"and use a new session id"
+	}
+	if s.propagate.MaxRuns > 0 {
+		remedy += fmt.Sprintf(". If a bank has already sent scores in it, also set max_runs: %d", s.propagate.MaxRuns+1)
 	}
 	return fmt.Sprintf(unverifiedFormat+": at every bank, %s", s.ID, s.Version, remedy)
 }
@@ -63,10 +70,53 @@ func (t Terms) Notice() string {
 // FirstOutdated returns the terms of the first month, starting at from, that are outdated. found is
 // false if there is no such month.
 func (v *Invitation) FirstOutdated(from string) (t Terms, found bool) {
-	for _, month := range slices.Sorted(slices.Values(v.months)) {
+	for _, month := range v.months {
 		if t, err := v.Terms(max(month, from)); err == nil && t.Consortium != nil && t.Outdated() {
 			return t, true
 		}
 	}
 	return Terms{}, false
+}
+
+// upgradeRepeats returns the editions that must follow edition, so that its template upgrades the
+// repeats of outdated months instead of cancelling them. A cancelled repeat that has run would
+// bring back the result that it replaced. The template applies from the month from, and was read
+// from file.
+func (v *Invitation) upgradeRepeats(from, file string, edition []txtar.File) (editions []txtar.File, err error) {
+	at := slices.IndexFunc(edition, func(f txtar.File) bool { return f.Name == sessionSection })
+	if at < 0 || v.text == nil {
+		return nil, nil
+	}
+	first, err := v.Terms(from)
+	if err != nil {
+		return nil, err
+	}
+	for _, month := range v.Repeated() {
+		wasOutdated := func(t Terms) bool { return t.Outdated() && t.Session.ID == v.repeatedAs(month) }
+		if month < from || !(first.Outdated() || slices.ContainsFunc(v.History(month), wasOutdated)) {
+			continue
+		}
+		template, err := withSettings(file, edition[at].Data, v.repeatSettings(month))
+		if err != nil {
+			return nil, err
+		}
+		editions = append(editions, txtar.File{Name: fromPrefix + month}, txtar.File{Name: sessionSection, Data: template},
+			txtar.File{Name: fromPrefix + monthAfter(month)}, edition[at])
+	}
+	return editions, nil
+}
+
+// repeatSettings returns the settings in which the repeat of month may differ from an ordinary
+// template, in the form that withSettings takes. It has its own ceilings if it has other members.
+func (v *Invitation) repeatSettings(month string) map[string]string {
+	repeat := v.terms(month)[sessionSection]
+	settings := map[string]string{"session": quoted(repeat.session), "start_by": ""}
+	for _, key := range []string{"max_runs", "deadline", "max_accounts"} {
+		settings[key] = repeat.setting(key)
+	}
+	if s, err := v.terms(month).session(month); err == nil && s.Ceilings != nil {
+		ceilings, _ := json.Marshal(s.Ceilings) // cannot fail for a map of integers
+		settings["max_accounts"] = string(ceilings)
+	}
+	return settings
 }

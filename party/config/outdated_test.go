@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"strings"
 	"testing"
 )
@@ -49,8 +50,44 @@ func TestAmendOffersOnlyCurrentVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := termsOf(t, amended, "last")
-		if got.Outdated() || got.Repeat != (a.Repeat != "") || !strings.HasPrefix(got.Session.ID, "run-") {
+		if got.Outdated() || strings.HasSuffix(got.Session.ID, "-2") != (a.Repeat != "") {
 			t.Errorf("%+v gives %+v", a, got)
+		}
+	}
+}
+
+// An upgrade keeps the name and the limits of a repeat, whether or not it has run, and a second
+// upgrade changes nothing.
+func TestUpgradeKeepsRepeats(t *testing.T) {
+	old := firstEdition(t)
+	current := old.Session
+	old.Session = fileWith(t, withVersion(invitedTemplate, "3"))
+	repeat := Amendment{Repeat: "2030-03", Session: templateWith(t, "max_accounts", threeCeilings)}
+	text := string(withRepeat(t, buildInvitation(t, firstEdition(t)), repeat).Marshal())
+	stored, err := ParseInvitation("f", []byte(strings.ReplaceAll(text, "version: 4", "version: 3")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	newRepeat := withRepeat(t, buildInvitation(t, old), Amendment{Repeat: "2030-03", Session: current})
+	for name, c := range map[string]struct {
+		v    *Invitation
+		from string
+	}{"earlier month": {stored, "2030-01"}, "same month": {stored, "2030-03"}, "new repeat": {newRepeat, "2030-01"}} {
+		upgrade := Amendment{From: c.from, Session: current}
+		v, err := c.v.Amend(upgrade)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, want := termsOf(t, v, "2030-03"), termsOf(t, c.v, "2030-03")
+		if got.Outdated() || got.Session.ID != "run-2030-03-2" || got.MaxRuns != want.MaxRuns ||
+			!got.Session.Deadline.Equal(want.Session.Deadline) || !maps.Equal(got.Session.Ceilings, want.Session.Ceilings) {
+			t.Errorf("%s: got %+v, want the repeat %+v", name, got.Session, want.Session)
+		}
+		if next := termsOf(t, v, "2030-04"); next.Outdated() || next.Session.ID != "run-2030-04" {
+			t.Errorf("%s: the next month has %+v", name, next.Session)
+		}
+		if again, err := v.Amend(upgrade); c.v == stored && again != v {
+			t.Errorf("%s: a second upgrade is a change: %v", name, err)
 		}
 	}
 }

@@ -14,10 +14,8 @@ func (t Terms) RepeatCommand() string {
 // UpgradeAdvice tells how to replace outdated terms. v is the month's view, or the zero value if
 // the month has not begun.
 func (t Terms) UpgradeAdvice(v View) string {
-	// A new template keeps the session's name, so it would neither replace a run in which scores
-	// were sent nor preserve a repeat.
 	flag := "--from"
-	if t.Repeat || v.Names(Sent, Done, Spent) != nil {
+	if v.Names(Sent, Done, Spent) != nil { // a bank has used up its run
 		flag = "--repeat"
 	}
 	advice := fmt.Sprintf("the operator must run riskprop invite %s %s --session TEMPLATE "+
@@ -28,8 +26,17 @@ func (t Terms) UpgradeAdvice(v View) string {
 	return advice
 }
 
-// needsUpgrade reports whether the terms are outdated, and the month needs a first score from some
-// bank.
+// needsUpgrade reports whether the month needs a first score that no bank will send: the terms are
+// outdated, or were so when the current attempt began, and it can no longer be replaced.
 func (f *Fold) needsUpgrade(v View) bool {
-	return f.terms.Outdated && v.Phase != PhaseDone && len(v.Names(Sent, Done, Spent, Absent)) < len(v.Banks)
+	unverified := 0
+	for _, bank := range f.terms.Members {
+		if f.Seat(v.Session, bank).unverified {
+			unverified++
+		}
+	}
+	// Malicious banks alone must not be able to make the operator repeat the month.
+	stuck := unverified > f.terms.Threshold && f.Scored(v)
+	allSent := len(v.Names(Sent, Done, Spent, Absent)) == len(v.Banks)
+	return (f.terms.Outdated || stuck) && v.Phase != PhaseDone && !allSent
 }

@@ -103,7 +103,7 @@ func headline(v month.View) string {
 	}
 	switch {
 	case v.Outdated:
-		return "cannot run until its terms are upgraded"
+		return "has a version that can no longer start"
 	case v.Phase == month.PhaseSpent:
 		return "has ended without a result"
 	case v.Phase == month.PhaseExpired:
