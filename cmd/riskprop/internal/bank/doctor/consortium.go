@@ -1,9 +1,6 @@
 package doctor
 
 import (
-	"cmp"
-
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/schema"
@@ -58,18 +55,6 @@ func (c *checker) sessionThreshold() int {
 	}
 	manifest, _ := session.PropagateManifest(c.consortium, [32]byte{}) // on error, the manifest is zero
 	return int(manifest.Threshold)
-}
-
-// checkVersions reports a session file, or terms for this month or a later one, that can no longer
-// start a session. [checker.checkOpenMonths] covers the months that are due.
-func (c *checker) checkVersions() {
-	if cause, remedy := client.UpgradeNotice(c.party.Invitation, c.now()); cause != "" {
-		c.fail("version", remedy, "%s", cause)
-	}
-	session, err := config.LoadSession(cmp.Or(c.session, c.party.Session))
-	if err == nil && !session.Verified() { // only a warning, since the session may have finished
-		c.warn("version", "see docs/versions.md", "%s", session.Notice())
-	}
 }
 
 // checkOtherKeys reports the months for which the accepted invitation lists this party with keys

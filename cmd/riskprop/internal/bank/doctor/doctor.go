@@ -5,11 +5,12 @@
 //   - doctor.go runs the checks and writes their findings.
 //   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
 //   - access.go checks that the owner of the party's folder can read the files in it.
-//   - consortium.go reports the fingerprint, the thresholds, outdated terms and mismatched keys.
+//   - consortium.go reports the fingerprint, the thresholds, and months with mismatched keys.
 //   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
-//   - months.go selects the log to check, and checks the open months and the bank's past sessions.
+//   - months.go selects the log to check, and checks last month's log and the bank's past sessions.
+//   - outdated.go reports the months and session files that can no longer start.
 //   - line.go measures upload speed and reads the latest records.
 //   - operator.go checks what only the operator sees: account limits, streams and replicas.
 //
@@ -129,7 +130,6 @@ func (c *checker) checkAll(ctx context.Context) {
 		return
 	}
 	c.checkConsortium()
-	c.checkVersions()
 	c.checkIdentity(ctx)
 	if c.id != nil {
 		defer c.id.Wipe()
@@ -145,9 +145,13 @@ func (c *checker) checkAll(ctx context.Context) {
 	}
 	servers := c.checkServers(ctx)
 	c.checkMonitors(ctx) // before checkLog: a server that refuses writes makes the log look damaged
+	readable := false
 	if len(servers) > 0 && c.id != nil && c.consortium != nil {
+		failed := c.Failed
 		c.checkLog(ctx, servers)
+		readable = c.Failed == failed
 	}
+	c.checkVersions(ctx, readable)
 }
 
 // add records a finding and prints it.

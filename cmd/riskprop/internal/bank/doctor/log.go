@@ -95,9 +95,6 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 		c.checkGuardFiles(ctx, log.reader)
 		c.checkForgotten(ctx, log.reader)
 	}
-	if c.Failed == failed {
-		c.checkOpenMonths(ctx, log.reader)
-	}
 	if log.reader.Unreplicated() {
 		c.warn("log", "ask the operator to run riskprop log create, which replicates the log to the other servers",
 			"the log is on a single server of the cluster: if its disk fails, the log is lost")

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/monitor"
 	"riskprop/party/audit"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -92,29 +91,6 @@ func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
 		c.fail("log", createLog, "the log %s for %s does not respond", name, last)
 	default:
 		c.ok("log", "the log %s for %s responds", name, last)
-	}
-}
-
-// checkOpenMonths reports the months that are due, but whose terms can no longer start a session.
-func (c *checker) checkOpenMonths(ctx context.Context, handle *jet.Log) {
-	v := c.party.Invitation
-	if v == nil {
-		return
-	}
-	last, _ := c.months()
-	if _, found := v.FirstOutdated(last); !found {
-		return
-	}
-	boards := monitor.NewBoards(handle, c.party.Log)
-	defer boards.Close()
-	all, err := boards.Read(ctx, c.party, v, c.now())
-	if err != nil {
-		c.unknown("version", "cannot read the open months: %v", err)
-	}
-	for _, m := range all.Months {
-		if terms, err := v.Terms(m.Month); err == nil && m.Outdated {
-			c.fail("version", m.Action, "%s", terms.Notice())
-		}
 	}
 }
 
