@@ -56,13 +56,14 @@ func TestRepeatTouchesNoOtherMonth(t *testing.T) {
 				{Codes: fileWith(t, invitedCodes+fmt.Sprintf("  CODE%d: bob\n", step))},
 				{Consortium: consortiumWith(t, "alice", "bob", fmt.Sprint("bank", step))},
 			}[random.IntN(4)]
-			before := v
 			if random.IntN(3) == 0 {
 				a.From = month
 				a.Version = 2 * random.IntN(2)
 				v, _ = v.Amend(a)
 				continue
 			}
+			before, _ := v.Amend(Amendment{From: month, Version: 2}) // a repeat also migrates version 1
+			accepted := v
 			a.Repeat = month
 			v = withRepeat(t, v, a)
 			for other := "2029-12"; other < "2030-08"; other = monthAfter(other) {
@@ -70,7 +71,7 @@ func TestRepeatTouchesNoOtherMonth(t *testing.T) {
 					t.Fatalf("seed %d: after a repeat of %s, %s is unchanged: %t", seed, month, other, same)
 				}
 			}
-			got, told := termsOf(t, v, month), repeatWarnings(t, before, v)
+			got, told := termsOf(t, v, month), repeatWarnings(t, accepted, v)
 			if used[got.Session.ID] || got.MaxRuns <= termsOf(t, before, month).MaxRuns || told != "repeat in "+month {
 				t.Fatalf("seed %d: %s has max_runs %d, and the warnings %q", seed, got.Session.ID, got.MaxRuns, told)
 			}

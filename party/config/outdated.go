@@ -1,9 +1,9 @@
 package config
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"golang.org/x/tools/txtar"
 
@@ -30,13 +30,14 @@ func (s *Session) Notice() string {
 	case s.file == parametersFile:
 		remedy = "leave Parameters.Version at 0, and use a new session id"
 	case s.Kind == schema.Keygen:
-		remedy = "move its key_bits and threshold to the propagation's file, set version: 4 there, and remove key_session"
+		remedy = "move its key_bits and threshold to the propagation's file, set version: 4 there, " +
+			"and remove key_session"
 	case s.KeySession() != "":
 		remedy = "set version: 4, replace key_session with the key_bits and threshold of that key generation, " +
 			"and use a new session id"
 	}
 	if s.propagate.MaxRuns > 0 {
-		remedy += fmt.Sprintf(". If a bank has already sent scores in it, also set max_runs: %d", s.propagate.MaxRuns+1)
+		remedy += ". If a bank has already sent scores for the same covers, also raise max_runs"
 	}
 	return fmt.Sprintf(unverifiedFormat+": at every bank, %s", s.ID, s.Version, remedy)
 }
@@ -78,45 +79,50 @@ func (v *Invitation) FirstOutdated(from string) (t Terms, found bool) {
 	return Terms{}, false
 }
 
-// upgradeRepeats returns the editions that must follow edition, so that its template upgrades the
-// repeats of outdated months instead of cancelling them. A cancelled repeat that has run would
-// bring back the result that it replaced. The template applies from the month from, and was read
-// from file.
-func (v *Invitation) upgradeRepeats(from, file string, edition []txtar.File) (editions []txtar.File, err error) {
-	at := slices.IndexFunc(edition, func(f txtar.File) bool { return f.Name == sessionSection })
-	if at < 0 || v.text == nil {
-		return nil, nil
+// keptRepeats returns the repeated months that a new template from the given month on upgrades
+// instead of cancelling, because a cancelled repeat that has run would bring back the result that it
+// replaced. These are the repeats that were offered under outdated terms, or all if the month from
+// is outdated.
+func (v *Invitation) keptRepeats(from string) []string {
+	if v.text == nil {
+		return nil
 	}
 	first, err := v.Terms(from)
-	if err != nil {
-		return nil, err
-	}
-	for _, month := range v.Repeated() {
+	isUpgrade := err == nil && first.Outdated()
+	return slices.DeleteFunc(v.Repeated(), func(month string) bool {
 		wasOutdated := func(t Terms) bool { return t.Outdated() && t.Session.ID == v.repeatedAs(month) }
-		if month < from || !(first.Outdated() || slices.ContainsFunc(v.History(month), wasOutdated)) {
-			continue
-		}
-		template, err := withSettings(file, edition[at].Data, v.repeatSettings(month))
+		return month < from || !(isUpgrade || slices.ContainsFunc(v.History(month), wasOutdated))
+	})
+}
+
+// upgradeRepeats returns the editions that must follow edition, so that the repeats of months get
+// its template, which was read from file. Each repeat keeps its name and its limits, and its
+// ceilings, since it may have other members.
+func (v *Invitation) upgradeRepeats(months []string, file string, edition []txtar.File) ([]txtar.File, error) {
+	var editions []txtar.File
+	template := slices.IndexFunc(edition, func(f txtar.File) bool { return f.Name == sessionSection })
+	if template < 0 {
+		return nil, nil
+	}
+	for _, month := range months {
+		settings := map[string]string{"session": "", "max_runs": "", "deadline": "", "start_by": "", "max_accounts": ""}
+		repeat, err := parseYAML(file, v.terms(month)[sessionSection].data, fileLimits)
 		if err != nil {
 			return nil, err
 		}
-		editions = append(editions, txtar.File{Name: fromPrefix + month}, txtar.File{Name: sessionSection, Data: template},
-			txtar.File{Name: fromPrefix + monthAfter(month)}, edition[at])
+		for _, entry := range repeat.Values {
+			key := entry.Key.GetToken().Value
+			if _, kept := settings[key]; kept {
+				_, settings[key], _ = strings.Cut(entry.String(), ":")
+			}
+		}
+		data, err := withSettings(file, edition[template].Data, settings)
+		if err != nil {
+			return nil, err
+		}
+		editions = append(editions,
+			txtar.File{Name: fromPrefix + month}, txtar.File{Name: sessionSection, Data: data},
+			txtar.File{Name: fromPrefix + monthAfter(month)}, edition[template])
 	}
 	return editions, nil
-}
-
-// repeatSettings returns the settings in which the repeat of month may differ from an ordinary
-// template, in the form that withSettings takes. It has its own ceilings if it has other members.
-func (v *Invitation) repeatSettings(month string) map[string]string {
-	repeat := v.terms(month)[sessionSection]
-	settings := map[string]string{"session": quoted(repeat.session), "start_by": ""}
-	for _, key := range []string{"max_runs", "deadline", "max_accounts"} {
-		settings[key] = repeat.setting(key)
-	}
-	if s, err := v.terms(month).session(month); err == nil && s.Ceilings != nil {
-		ceilings, _ := json.Marshal(s.Ceilings) // cannot fail for a map of integers
-		settings["max_accounts"] = string(ceilings)
-	}
-	return settings
 }

@@ -79,8 +79,9 @@ func TestUpgradeKeepsRepeats(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, want := termsOf(t, v, "2030-03"), termsOf(t, c.v, "2030-03")
-		if got.Outdated() || got.Session.ID != "run-2030-03-2" || got.MaxRuns != want.MaxRuns ||
-			!got.Session.Deadline.Equal(want.Session.Deadline) || !maps.Equal(got.Session.Ceilings, want.Session.Ceilings) {
+		sameLimits := got.MaxRuns == want.MaxRuns && got.Session.Deadline.Equal(want.Session.Deadline) &&
+			maps.Equal(got.Session.Ceilings, want.Session.Ceilings)
+		if got.Outdated() || got.Session.ID != "run-2030-03-2" || !sameLimits {
 			t.Errorf("%s: got %+v, want the repeat %+v", name, got.Session, want.Session)
 		}
 		if next := termsOf(t, v, "2030-04"); next.Outdated() || next.Session.ID != "run-2030-04" {
@@ -89,5 +90,38 @@ func TestUpgradeKeepsRepeats(t *testing.T) {
 		if again, err := v.Amend(upgrade); c.v == stored && again != v {
 			t.Errorf("%s: a second upgrade is a change: %v", name, err)
 		}
+	}
+}
+
+// The template of an upgrade has a ceiling for every member, although the repeat in its first month
+// omits one.
+func TestUpgradeFromARepeatWithOtherMembers(t *testing.T) {
+	first := firstEdition(t)
+	three := first.Consortium
+	first.Consortium = firstEditionOfFive(t, "noise", "0").Consortium
+	ceilings := "max_accounts:\n"
+	for _, name := range first.Consortium.Roster().Names() {
+		ceilings += "  " + name + ": 100\n"
+	}
+	first.Session = fileWith(t, invitedTemplate+ceilings)
+	repeat := Amendment{Repeat: "2030-03", Consortium: three,
+		Session: fileWith(t, invitedTemplate+"max_accounts:\n  alice: 1 # small\n  bob: 2\n  charlie: 3\n")}
+	text := string(withRepeat(t, buildInvitation(t, first), repeat).Marshal())
+	stored, err := ParseInvitation("f", []byte(strings.ReplaceAll(text, "version: 4", "version: 3")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := stored.Amend(Amendment{From: "2030-03", Session: first.Session})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for month, banks := range map[string]int{"2030-03": 3, "2030-04": 5} {
+		if got := termsOf(t, v, month); got.Outdated() || len(got.Session.Ceilings) != banks {
+			t.Errorf("%s has %+v, want ceilings for %d banks", month, got.Session, banks)
+		}
+	}
+	changes, _ := v.Changes(stored)
+	if got := strings.Join(changes, "\n"); strings.Contains(got, "alice") || strings.Contains(got, "max_") {
+		t.Errorf("the ceilings or limits change:\n%s", got)
 	}
 }
