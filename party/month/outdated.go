@@ -35,8 +35,8 @@ func (f *Fold) needsUpgrade(v View) bool {
 			unverified++
 		}
 	}
-	// Malicious banks alone must not be able to make the operator repeat the month.
-	stuck := unverified > f.terms.Threshold && f.Scored(v)
+	// Malicious banks alone must not be able to make an attempt look outdated.
+	stuck := unverified > f.terms.Threshold && f.hasScores(v.Session)
 	allSent := len(v.Names(Sent, Done, Spent, Absent)) == len(v.Banks)
 	return (f.terms.Outdated || stuck) && v.Phase != PhaseDone && !allSent
 }

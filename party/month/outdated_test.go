@@ -44,7 +44,7 @@ func TestUnverifiedAttemptUnderNewTerms(t *testing.T) {
 	for unverified, want := range map[string]bool{"abc": true, "a": false} {
 		fold := month.New(month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c"},
 			Threshold: 1, Edition: 2, Retries: true})
-		for _, r := range parse("abc head 0 old, abc head 1, ab sent old") {
+		for _, r := range parse("abc head 0 old, abc head 1, a sent old") {
 			r.Unverified = strings.Contains(unverified, r.From)
 			fold.Apply(r)
 		}
