@@ -77,7 +77,8 @@ func TestCluster(t *testing.T) {
 	}
 	var rounds atomic.Int64
 	count := func(_, line string) {
-		if round, ok := ParseRound([]byte(line)); ok && round.Session == "run-1" && round.Phase == "keygen" && round.CPU > 0 {
+		if round, ok := ParseRound([]byte(line)); ok && round.Session == "run-1" &&
+			round.Phase == "keygen" && round.CPU > 0 {
 			rounds.Add(1)
 		}
 	}
@@ -93,7 +94,8 @@ func TestCluster(t *testing.T) {
 		t.Errorf("%v after %d rounds", err, rounds.Load())
 	}
 	err = run(t.Context(), "run 2")
-	if err == nil || !strings.HasPrefix(err.Error(), "session run 2: ") || !strings.HasSuffix(err.Error(), " (exit status 1)") {
+	if err == nil || !strings.HasPrefix(err.Error(), "session run 2: ") ||
+		!strings.HasSuffix(err.Error(), " (exit status 1)") {
 		t.Errorf("a session without a proper name: %v", err)
 	}
 	if _, err := c.NewSession(SessionConfig{ID: "run-1", KeyBits: 256}); err == nil {

@@ -86,10 +86,11 @@ func TestEstimateOfASession(t *testing.T) {
 	}{
 		"processors are the limit": {Options{}, data + 0.8 + 30 + 20 + 10 + 20 + late*3800/125},
 		"the line is":              {Options{Line: 8}, data + 100 + 3000 + 500 + 100 + 100 + late*3600},
-		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3800 + late*3600 + trips*8.388608},
-		"two workers":              {Options{Line: 1e6, Workers: 2}, data + 0.0008 + 60*(1-memory.Kept)/2 + 20 + late*0.0304},
-		"many workers":             {Options{Line: 1e6, Workers: 100}, data + 0.0008 + 60*memory.Kept + 20 + late*0.0304},
-		"workers outrun the line":  {Options{Workers: 100}, data + 0.8 + 24 + 4 + 10*memory.Kept + 20 + late*3800/125},
+		"the window is": {Options{RoundTrip: 8388608 * time.Microsecond},
+			data + 3800 + late*3600 + trips*8.388608},
+		"two workers":             {Options{Line: 1e6, Workers: 2}, data + 0.0008 + 60*(1-memory.Kept)/2 + 20 + late*0.0304},
+		"many workers":            {Options{Line: 1e6, Workers: 100}, data + 0.0008 + 60*memory.Kept + 20 + late*0.0304},
+		"workers outrun the line": {Options{Workers: 100}, data + 0.8 + 24 + 4 + 10*memory.Kept + 20 + late*3800/125},
 	} {
 		c.Banks, c.Accounts, c.Processors = 4, 12_800, 10
 		e := c.extrapolate(measuredSamples(), 0)
