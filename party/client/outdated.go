@@ -19,6 +19,5 @@ func UpgradeNotice(v *config.Invitation, now time.Time) (cause, remedy string) {
 	if !found {
 		return "", ""
 	}
-	return terms.Notice(), MonthTerms(terms).UpgradeAdvice(month.View{}) +
-		". If an earlier month has not run either, pass that one to --from"
+	return terms.Notice(), MonthTerms(terms).UpgradeAdvice(month.View{})
 }

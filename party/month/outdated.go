@@ -20,6 +20,9 @@ func (t Terms) UpgradeAdvice(v View) string {
 	}
 	advice := fmt.Sprintf("the operator must run riskprop invite %s %s --session TEMPLATE "+
 		"(with version: 4 in the template), and every party must join again", flag, t.Month)
+	if flag == "--from" { // the log does not show a month that no bank has touched
+		advice += ". If an earlier month has not run either, pass that one to --from"
+	}
 	if v.HasLaterEdition() {
 		return "a bank claims a later edition of the invitation: join the latest. Otherwise " + advice
 	}
