@@ -19,15 +19,15 @@
 //
 // # The other packages
 //
-// These are exported for riskprop's own commands and tests. They stay compatible, but omit the
-// entry point's safety checks. A few of their types appear in outcomes, errors and callbacks. New
-// code belongs under party/internal; see docs/architecture.md.
+// These are exported for riskprop's own commands and tests, and omit the entry point's safety
+// checks. A few of their types appear in outcomes, errors and callbacks.
 //
 // The protocols:
 //
 //   - [riskprop/party/keygen] and [riskprop/party/propagate] implement the rounds a [Machine] runs.
 //   - [riskprop/party/month] interprets the events by which banks agree to start a month. It only
-//     reads them; riskprop.Month does a bank's monthly work.
+//     reads them; riskprop.Month does a bank's monthly work. [riskprop/party/month/alarm] defines
+//     the findings that hold a month back.
 //   - [riskprop/party/plain] computes the same scores without encryption.
 //   - [riskprop/schema] defines the records, their subjects and their signatures.
 //
@@ -45,7 +45,7 @@
 //   - [riskprop/party/ledger/tabular] and [riskprop/party/dates] parse tables and dates.
 //   - [riskprop/party/learn] computes initial scores from a model of past reports.
 //   - [riskprop/party/cache] keeps parsed ledgers and training features.
-//   - [riskprop/party/cases] groups alerts into cases.
+//   - [riskprop/party/store] knows the names and formats of the files that a bank keeps.
 //   - [riskprop/exampledata] provides example banks and generates larger ones.
 //
 // The log:

@@ -22,12 +22,12 @@ func layers() []struct{ name, roots string } {
 	return []struct{ name, roots string }{
 		{"log", "bus"},
 		{"base", `schema crypto exampledata party/ledger/tabular party/ledger/internal party/dates party/human
-			party/parallel party/internal/prose party/internal/snapshot party/partytest/long party/partytest/hermetic`},
+			party/parallel party/internal/snapshot party/partytest/long party/partytest/hermetic`},
 		{"core", `party/. party/keygen party/propagate party/month party/ledger party/plain party/partytest
-			party/internal/job party/internal/step party/internal/alarm party/internal/mangled`},
+			party/internal/job party/internal/step party/internal/mangled`},
 		{"driver", "party/node"},
 		{"services", "party"},
-		{"results", "party/analysis party/cases party/internal/page"},
+		{"results", "party/analysis party/internal/page"},
 		{"audit", "party/audit"},
 		{"month", "party/riskprop/internal"},
 		{"library", "party/riskprop party/internal/replaytest party/partytest/testbed"},
@@ -55,8 +55,8 @@ const backendChoice = "crypto/modular/internal/choice"
 // isPure reports whether the package in folder must work without files, network, clock, logging and
 // system randomness, so that its results can be replayed.
 func isPure(folder string) bool {
-	const others = `schema crypto party/ledger party/parallel party/internal/snapshot party/cases
-		party/analysis/internal/htmlreport/layered`
+	const others = `schema crypto party/ledger party/parallel party/internal/snapshot
+		party/analysis/internal/cases party/analysis/internal/htmlreport/layered`
 	isListed := isWithinAny(folder, strings.Fields(others)) && folder != backendChoice
 	return isListed || layers()[layerOf(folder)].name == "core"
 }
@@ -79,7 +79,7 @@ func allowedImporters() map[string]string {
 		"filippo.io/age":                   "party/config",
 		"github.com/klauspost/compress/s2": "bus/jet",
 		"github.com/parquet-go/parquet-go": "cmd/riskprop/internal/engine/tables",
-		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables party/internal/store " +
+		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables party/store " +
 			"cmd/riskprop/internal/investigator/results",
 		"github.com/xuri/excelize/v2": "cmd/riskprop/internal/engine/tables",
 	}

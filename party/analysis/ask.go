@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )

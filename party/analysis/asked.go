@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/internal/behaviour"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/analysis/internal/htmlreport"
-	"riskprop/party/cases"
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -119,7 +118,7 @@ func interleave(list []ledger.Endpoint, length int, groups ...[]ledger.Endpoint)
 func (r *Result) graph(c caseView) htmlreport.Graph {
 	var alerts []*htmlreport.Node
 	nodes := make(map[ledger.Endpoint]*htmlreport.Node)
-	shown := prose.Listed(len(c.Alerts), drawnAlerts)
+	shown := human.Listed(len(c.Alerts), drawnAlerts)
 	for place, i := range c.drawingOrder(shown) {
 		a := c.Alerts[i]
 		if place < shown {

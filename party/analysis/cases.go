@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"

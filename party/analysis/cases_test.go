@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/internal/page/pagetest"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
@@ -235,7 +235,7 @@ func TestMoney(t *testing.T) {
 		0: "0.00 0 0", 65.93: "65.93 65.93 65.93", 999.996: "1,000.00 1,000 999.996", 84720: "84,720.00 84,720 84720",
 		1234567.8: "1,234,567.80 1,234,568 1234567.8",
 	} {
-		if got := prose.Money(x) + " " + prose.Roughly(x) + " " + plainAmount(x); got != want {
+		if got := human.Money(x) + " " + human.Roughly(x) + " " + plainAmount(x); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -47,7 +46,7 @@ func (r *Result) Counterparties(id string, limit int) []Counterparty {
 			c.Contribution = new(n.hubs.Damp(self, added))
 		}
 	}
-	shown := prose.Listed(len(list), limit)
+	shown := human.Listed(len(list), limit)
 	if shown == len(list) {
 		return list
 	}
@@ -118,7 +117,7 @@ func (x explainer) explainNeighbourhood(a Account) string {
 			c.Bank += " (unconfirmed)"
 		}
 		t.Add(human.Printable(c.Name), c.Bank, number(c.Received, 2), number(c.Paid, 2),
-			prose.Percent(c.Share), formatContribution(c))
+			human.WholePercent(c.Share), formatContribution(c))
 	}
 	inside := *cmp.Or(sumCounterparties(list).Contribution, new(0.0))
 	text := t.String() + fmt.Sprintf("\nA weight grows with the square root of the amount. "+

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 )
 
 // DataFolder returns a stored run's input folder, for use with [Read]. The argument is the run's

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // earnedFile stores [Result.Earned] next to each report.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -141,7 +140,7 @@ func (x explainer) explainIncome(a Account) string {
 			if p.Unconfirmed {
 				p.Bank += " (unconfirmed)"
 			}
-			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, number(p.Amount, 2), prose.Percent(p.Share))
+			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, number(p.Amount, 2), human.WholePercent(p.Share))
 		}
 	}
 	return t.String()

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/party/cases"
-	"riskprop/party/internal/prose"
+	"riskprop/party/analysis/internal/cases"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -100,7 +100,7 @@ func (c Contact) Note() string {
 	if c.Joins() {
 		notes = append(notes, "links the alerts")
 	}
-	if others := prose.Count(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
+	if others := human.LargeCount(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
 		notes = append(notes, "common: deals with "+others)
 	} else if c.inEachRole(c.Payer.Alike, c.Payee.Alike) {
 		notes = append(notes, "deals with "+others+" in similar amounts, but has at least half the case's turnover")
@@ -108,7 +108,8 @@ func (c Contact) Note() string {
 		notes = append(notes, "deals with "+others+", but in smaller amounts")
 	}
 	if more := max(c.Payer.Suspects, c.Payee.Suspects); more > 0 {
-		notes = append(notes, "also deals with "+prose.Count(more, "high-scoring account")+" beyond the alert limit")
+		accounts := human.LargeCount(more, "high-scoring account")
+		notes = append(notes, "also deals with "+accounts+" beyond the alert limit")
 	}
 	if c.Own != nil && c.Own.Case > 0 {
 		notes = append(notes, fmt.Sprintf("alert of case %d", c.Own.Case))

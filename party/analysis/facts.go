@@ -7,7 +7,6 @@ import (
 
 	"riskprop/party/human"
 	"riskprop/party/internal/behaviour"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -121,7 +120,7 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 		}
 		value, _ := k.format(f.value)
 		_, usual := k.format(typical)
-		claim := strings.NewReplacer("FIGURE", value, "INCOME", prose.Roughly(a.In.Float())).Replace(k.text)
+		claim := strings.NewReplacer("FIGURE", value, "INCOME", human.Roughly(a.In.Float())).Replace(k.text)
 		start := "Unusual: it "
 		if weighed {
 			start = "It "
@@ -138,15 +137,15 @@ func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) strin
 	switch {
 	case k.unit == "%":
 		return fmt.Sprintf(". For example, %s came in %s, and %s went out %s",
-			prose.Roughly(rows[0].Amount), x.leg(account, rows[0]),
-			prose.Roughly(rows[1].Amount), x.leg(account, rows[1]))
+			human.Roughly(rows[0].Amount), x.leg(account, rows[0]),
+			human.Roughly(rows[1].Amount), x.leg(account, rows[1]))
 	case k.isPlainAmount() && rows != nil:
 		return ", " + x.leg(account, rows[0])
 	// Give the number and sizes of cash payments, which may have been split to avoid detection.
 	case len(rows) > 2 && !slices.ContainsFunc(rows, x.book().maybeSum):
 		least, most := slices.MinFunc(rows, byAmount), slices.MaxFunc(rows, byAmount)
-		sizes := strings.Join(slices.Compact([]string{prose.Roughly(least.Amount), prose.Roughly(most.Amount)}), " to ")
-		return x.book().during(rows...) + ", in " + prose.Count(len(rows), "payment") + " of " + sizes
+		sizes := strings.Join(slices.Compact([]string{human.Roughly(least.Amount), human.Roughly(most.Amount)}), " to ")
+		return x.book().during(rows...) + ", in " + human.LargeCount(len(rows), "payment") + " of " + sizes
 	}
 	return x.book().during(rows...)
 }
@@ -181,9 +180,9 @@ func (x explainer) name(e ledger.Endpoint) string {
 func (k factKind) format(x float64) (long, short string) {
 	switch k.unit {
 	case "":
-		return prose.Roughly(x), prose.Roughly(x)
+		return human.Roughly(x), human.Roughly(x)
 	case "%":
-		return prose.Percent(x), prose.Percent(x)
+		return human.WholePercent(x), human.WholePercent(x)
 	}
-	return prose.Count(int(x), k.unit), prose.Roughly(x)
+	return human.LargeCount(int(x), k.unit), human.Roughly(x)
 }

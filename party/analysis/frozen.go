@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
+	"riskprop/party/store"
 )
 
 // FrozenFile stores a snapshot of a run's alerts, taken when its results were first written.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 )
 
 // riskSource identifies the largest source of an account's score.

@@ -11,9 +11,9 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

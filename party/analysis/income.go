@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"riskprop/party/internal/prose"
+	"riskprop/party/human"
 )
 
 // income breaks down the money that an account received.
@@ -96,14 +96,14 @@ func (n *network) foreignPayees(account int, payers []payer) (count int) {
 // unconfirmedText describes how much of a's income the paying banks did not confirm.
 func (a Account) unconfirmedText() string {
 	return fmt.Sprintf("Of its income, %.2f (%s) is unconfirmed by the payer's bank and is given a score of 0.",
-		a.Unconfirmed, prose.Percent(a.Unconfirmed/a.Income))
+		a.Unconfirmed, human.WholePercent(a.Unconfirmed/a.Income))
 }
 
 // payers is like [Result.Payers], but for a single period, whose edge indices are given in edges.
 func (r *Result) payers(account int, edges []uint32, limit int) []Payer {
 	in := r.network.income(account, edges, nil)
 	slices.SortFunc(in.payers, r.network.largestFirst)
-	shown := prose.Listed(len(in.payers), limit)
+	shown := human.Listed(len(in.payers), limit)
 	var list []Payer
 	rest := 0.0
 	for i, p := range in.payers {

@@ -9,8 +9,8 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // cause is a behaviour that raised a model's score, together with the behaviour's level, such as

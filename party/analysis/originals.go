@@ -1,6 +1,6 @@
 package analysis
 
-import "riskprop/party/internal/store"
+import "riskprop/party/store"
 
 // tableReader returns the text of the table at path.
 type tableReader func(path string) ([]byte, error)

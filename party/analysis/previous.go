@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
+	"riskprop/party/store"
 )
 
 // previous describes the run that precedes a result.

@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -58,7 +57,7 @@ func (c *Case) shortfall() string {
 	if out <= notableRatio*in {
 		return ""
 	}
-	return "Money out exceeds money in by " + prose.Roughly(out-in) + "."
+	return "Money out exceeds money in by " + human.Roughly(out-in) + "."
 }
 
 // caseReason explains what links c's alerts and why its first account is an alert.
@@ -215,10 +214,10 @@ func (x explainer) dealings(a Account, others endpoints, who string) fact {
 	}
 	var words []string
 	if received > 0 {
-		words = append(words, "received "+prose.Roughly(received)+" from")
+		words = append(words, "received "+human.Roughly(received)+" from")
 	}
 	if paid > 0 {
-		words = append(words, "paid "+prose.Roughly(paid)+" to")
+		words = append(words, "paid "+human.Roughly(paid)+" to")
 	}
 	claim := human.List(words) + " " + who
 	return fact{claim: claim, sentence: "It " + claim + b.during(rows...) + ".", rows: rows, others: others,
@@ -249,7 +248,7 @@ func (x explainer) reportedFact(a Account, account uint32) []fact {
 		}
 	}
 	if len(reported) > 1 {
-		who = prose.Count(len(reported), "reported customer")
+		who = human.LargeCount(len(reported), "reported customer")
 	}
 	if f := x.dealings(a, reported, who); (who != "" && f.strong) || reported[x.neighbour(a, account)] {
 		f.reported = true

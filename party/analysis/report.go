@@ -6,12 +6,12 @@ import (
 	"html/template"
 	"slices"
 
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/analysis/internal/htmlreport"
-	"riskprop/party/cases"
-	"riskprop/party/internal/prose"
-	"riskprop/party/internal/store"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
+	"riskprop/party/store"
 )
 
 // Limits on the lists shown for each case, which keep report.html small even for large data sets.
@@ -132,7 +132,7 @@ func (c *caseView) listContacts(limit int) {
 	}
 	slices.SortStableFunc(drawn, byOrder)
 	slices.SortStableFunc(rest, byOrder)
-	listed := prose.Listed(len(rest), limit-len(drawn))
+	listed := human.Listed(len(rest), limit-len(drawn))
 	c.Contacts = slices.Concat(drawn, rest[:listed])
 	c.MoreContacts = len(rest) - listed
 }

@@ -15,9 +15,9 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/dates"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // maxRequest is the size limit for a request file, in bytes.

@@ -5,9 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 )
 
 // Route returns three phrases that say where the money of a case comes from, which accounts it
@@ -31,7 +30,7 @@ func describeSide(all []cases.Party, total float64, cashName string, cash float6
 	add := func(name string, amount float64) {
 		if amount > 5e-5+1e-12*total { // ignore rounding errors
 			names = append(names, name)
-			shares = append(shares, strings.Replace(prose.Percent(amount/total), "100", "> 99", 1))
+			shares = append(shares, strings.Replace(human.WholePercent(amount/total), "100", "> 99", 1))
 		}
 	}
 	add(cashName, cash)
@@ -43,7 +42,7 @@ func describeSide(all []cases.Party, total float64, cashName string, cash float6
 		main = all
 	}
 	add(describeParties(main), amountOf(main))
-	add(prose.Count(len(all)-len(main), "other"), amountOf(all)-amountOf(main))
+	add(human.LargeCount(len(all)-len(main), "other"), amountOf(all)-amountOf(main))
 	if names == nil {
 		return ""
 	}
@@ -74,11 +73,11 @@ func describeParties(parties []cases.Party) string {
 
 // accountsAt returns a phrase such as "5 accounts at 3 banks", given each account's bank.
 func accountsAt(banks []string) string {
-	accounts := prose.Count(len(banks), "account")
+	accounts := human.LargeCount(len(banks), "account")
 	slices.Sort(banks)
 	banks = slices.Compact(banks)
 	if len(banks) > 2 {
-		banks = []string{prose.Count(len(banks), "bank")}
+		banks = []string{human.LargeCount(len(banks), "bank")}
 	}
 	return accounts + " at " + human.List(banks)
 }

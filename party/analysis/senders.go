@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -39,8 +38,8 @@ func (x explainer) sendersFact(a Account, foreign bool) fact {
 		f, wide = x.sumFact(a, all), nil
 	}
 	if len(wide) > 0 {
-		f.claim += " (besides " + prose.Roughly(x.dealings(a, wide, "").sum()) + " with " +
-			prose.Count(len(wide), "widely used account") + ")"
+		f.claim += " (besides " + human.Roughly(x.dealings(a, wide, "").sum()) + " with " +
+			human.LargeCount(len(wide), "widely used account") + ")"
 	}
 	f.sentence = "It " + f.claim + b.during(f.rows...) + "."
 	return f
@@ -121,13 +120,13 @@ func (x explainer) amountsWith(preposition string, amounts map[ledger.Endpoint]f
 	few := len(accounts) <= namedSenders
 	for _, e := range accounts {
 		if few || amounts[e] > nearlyAll*total {
-			items = append(items, prose.Roughly(amounts[e])+preposition+x.name(e))
+			items = append(items, human.Roughly(amounts[e])+preposition+x.name(e))
 		}
 	}
 	if few {
 		return human.List(items)
 	}
-	text := prose.Roughly(total) + preposition + accountsAt(banks)
+	text := human.Roughly(total) + preposition + accountsAt(banks)
 	if items != nil {
 		text += " (" + items[0] + ")"
 	}

@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -90,7 +89,7 @@ func (x explainer) explainPayments(a Account) string {
 
 // largest keeps the first few transfers of a sorted list and merges the rest into one entry.
 func largest(list []Transfer) []Transfer {
-	shown := prose.Listed(len(list), 5)
+	shown := human.Listed(len(list), 5)
 	if shown == len(list) {
 		return list
 	}

@@ -14,7 +14,6 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 )
 
@@ -74,7 +73,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 		return errIncompleteExport(ctx, err)
 	}
 	if len(missing) > 0 {
-		a.Hooks.Notify(client.Warning, "the log does not return these signed parts: %s", prose.Shorten(missing))
+		a.Hooks.Notify(client.Warning, "the log does not return these signed parts: %s", human.Shorten(missing))
 		if err := a.checkExport(ctx, file); err != nil {
 			return fmt.Errorf("%s was written, but is missing signed parts (%w): keep the log and its backups, "+
 				"ask the operator to run riskprop log check, and export to a new file after the repair", file, err)

@@ -12,7 +12,6 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 )
 
 // Listing holds the sessions found by [List].
@@ -97,7 +96,7 @@ func (l *Listing) Text(all bool) string {
 	}
 	if len(l.Others) > 0 {
 		text += "\nSessions of an earlier consortium (pass its file with --consortium to list them): " +
-			prose.Shorten(l.Others) + "\n"
+			human.Shorten(l.Others) + "\n"
 	}
 	for _, s := range l.Sessions {
 		if all {
@@ -148,7 +147,7 @@ func sessionTable(sources []string, list []*Session) string {
 		software := cmp.Or(strings.Join(versions, ", "), human.Unknown)
 		began, took := human.Unknown, human.Unknown
 		if !s.Began.IsZero() {
-			began, took = prose.Timestamp(s.Began), human.Duration(s.Ended.Sub(s.Began).Seconds())
+			began, took = human.Timestamp(s.Began), human.Duration(s.Ended.Sub(s.Began).Seconds())
 		}
 		outcome := displayOutcome(s.Outcome)
 		if s.Subset != nil {

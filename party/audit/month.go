@@ -11,7 +11,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/prose"
+	"riskprop/party/human"
 	"riskprop/party/month"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -71,7 +71,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 	others := slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == a.Session })
 	if len(others) > 0 {
 		a.Hooks.Notify(client.Info, "The session of %s is %s. --session selects its other attempts and runs: %s",
-			a.Month, a.Session, prose.Shorten(others))
+			a.Month, a.Session, human.Shorten(others))
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 
 	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
-	"riskprop/party/internal/prose"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -70,7 +70,7 @@ func (r *Report) deviations() (list texts) {
 		}
 		if s.OtherRuns != nil {
 			list.addf("Further runs of %s besides %s: %s. Each can release scores of its own.",
-				config.Month(s.manifest), s.Session, prose.Shorten(s.OtherRuns))
+				config.Month(s.manifest), s.Session, human.Shorten(s.OtherRuns))
 		}
 	}
 	return list

@@ -17,7 +17,6 @@ import (
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/internal/page"
-	"riskprop/party/internal/prose"
 )
 
 //go:embed register.html
@@ -77,7 +76,7 @@ func (r *Register) HTML() []byte {
 	const banksPerTable = 6
 	return page.Render(registerText, template.FuncMap{
 		"headline": r.headline, "runs": (*row).runs, "terms": (*row).terms, "released": (*row).released,
-		"readiness": (*row).readiness, "describe": (*entry).describe, "time": prose.Timestamp,
+		"readiness": (*row).readiness, "describe": (*entry).describe, "time": human.Timestamp,
 		"total": r.Total.released, "agreed": r.agreedTerms, "join": strings.Join,
 		"legend": func() string { return legend },
 		"banks":  func() [][]string { return slices.Collect(slices.Chunk(r.banks(), banksPerTable)) },
@@ -101,7 +100,7 @@ func (r *Register) headline() string {
 		text += ". Not checked: any months up to " + r.UncheckedUntil
 	}
 	if r.Omitted != nil {
-		text += ". Not checked, because of --since: " + prose.Shorten(r.Omitted)
+		text += ". Not checked, because of --since: " + human.Shorten(r.Omitted)
 	}
 	return text
 }

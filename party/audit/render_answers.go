@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -54,7 +53,7 @@ func (s *Session) overview() []string {
 		return []string{fmt.Sprintf("The %s: %s.", s.title(), displayOutcome(s.Outcome))}
 	}
 	text := fmt.Sprintf("The %s of %s took place from %s to %s. Outcome: %s.", s.title(),
-		human.List(s.members), prose.Timestamp(s.Began), s.Ended.UTC().Format(human.Time), displayOutcome(s.Outcome))
+		human.List(s.members), human.Timestamp(s.Began), s.Ended.UTC().Format(human.Time), displayOutcome(s.Outcome))
 	var programs, parameters texts
 	for _, p := range s.Software {
 		programs.addf("%s %q", p.Party, p.Version)
@@ -260,7 +259,7 @@ func (s *Session) scoresAnswer() []string {
 	others := "The other columns of that file follow from these scores and from the data, up to rounding."
 	if names := s.Bank.Scores.NotChecked; names != nil {
 		others = strings.TrimSuffix(others, ".") + ", except those that riskprop does not write: " +
-			prose.Shorten(names) + "."
+			human.Shorten(names) + "."
 	}
 	return []string{fmt.Sprintf("Yes. %s has the scores that %s gave for all %d accounts, digit by digit.",
 		s.Bank.Scores.File, s.Session, s.Bank.Scores.Accounts),

@@ -11,7 +11,6 @@ import (
 
 	"riskprop/party/human"
 	"riskprop/party/internal/page"
-	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 )
 
@@ -24,7 +23,7 @@ func (r *Report) HTML() []byte {
 		"headline": r.headline, "sentences": r.sentences, "names": r.names, "comparisons": r.comparisons,
 		"members": func(s *Session) []string { return s.members },
 		"brief":   r.brief, "lanes": (*Session).lanes, "turns": (*Session).turns, "title": (*Session).title,
-		"capitalize": human.Capitalize, "list": human.List, "time": prose.Timestamp, "duration": duration,
+		"capitalize": human.Capitalize, "list": human.List, "time": human.Timestamp, "duration": duration,
 		"deviations": r.deviations, "diagram": (*Session).diagram, "failures": r.failures, "outcome": displayOutcome,
 		"scope": r.scope,
 	}, r)

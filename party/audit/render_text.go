@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/schema"
 )
 
@@ -92,7 +91,7 @@ func (s *Session) heading(outcome string) string {
 	if s.Began.IsZero() {
 		return text
 	}
-	return fmt.Sprintf("%s, %s: %s", text, prose.Timestamp(s.Began), outcome)
+	return fmt.Sprintf("%s, %s: %s", text, human.Timestamp(s.Began), outcome)
 }
 
 // notes returns the short report's closing section: noteworthy session details and the hashes to

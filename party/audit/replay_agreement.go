@@ -14,7 +14,6 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -101,7 +100,7 @@ func (g *agreement) breach() string {
 				name, human.List(g.absentNames()))
 		case g.isEarly(start):
 			return fmt.Sprintf("%s agreed to begin without %s at %s by its clock, and the terms allow that from %s",
-				name, human.List(g.absentNames()), prose.Timestamp(start.at), prose.Timestamp(g.earliest()))
+				name, human.List(g.absentNames()), human.Timestamp(start.at), human.Timestamp(g.earliest()))
 		}
 	}
 	return heads.Excess(s, g.Session.Ceilings)

@@ -16,8 +16,8 @@ import (
 	"riskprop/party/audit/internal/register"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/prose"
 )
 
 // collector opens and scans the logs and files from which a register is built.
@@ -131,7 +131,7 @@ func (c *collector) findFiles(folders []string, p *config.Party) ([]string, erro
 		}
 	}
 	if skipped != nil {
-		c.register.Notes.addf("Skipped (not .rplog or .rpheads files): %s.", prose.Shorten(skipped))
+		c.register.Notes.addf("Skipped (not .rplog or .rpheads files): %s.", human.Shorten(skipped))
 	}
 	return append(exports, heads...), nil
 }

@@ -8,7 +8,6 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 )
 
 // Subset describes a monthly session that ran without some members. Its contents are verified only
@@ -52,13 +51,13 @@ func (s *Session) absence() []string {
 	}
 	var times texts
 	for _, name := range s.members {
-		times.addf("%s %s", name, prose.Timestamp(sub.Signed[name]))
+		times.addf("%s %s", name, human.Timestamp(sub.Signed[name]))
 	}
 	list.addf("The terms allow that: %d of %d members remain, and the agreed threshold %d needs %d "+
 		"(s ≥ 2t+1 and 2s − n > t).", len(s.members), len(sub.Members), sub.Threshold, sub.Quorum)
 	list.addf("Each signed this list of members and these terms, "+
 		"not before start_by plus grace (%s) by its own clock: %s.",
-		prose.Timestamp(sub.Earliest), strings.Join(times, ", "))
+		human.Timestamp(sub.Earliest), strings.Join(times, ", "))
 	if s.status.Round > 0 {
 		list.addf("The threshold and all other parameters of %s are those of the terms.", s.Session)
 	}

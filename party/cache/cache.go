@@ -12,9 +12,9 @@ import (
 	"fmt"
 
 	"riskprop/party/internal/snapshot"
-	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // Reader reads a bank's files through a cache. The zero value reads without caching.

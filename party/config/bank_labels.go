@@ -12,9 +12,9 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/dates"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // LabelFormatFile is an optional file next to the labels file that defines its column names and

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // DecodeTotals decodes the [TotalsFile] in dir into v, like json.Unmarshal, after checking its

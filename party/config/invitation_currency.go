@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 )
 
 // Auxiliary files that riskprop prepare writes to a bank's data folder. They do not affect scores.

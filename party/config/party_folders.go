@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

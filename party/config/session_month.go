@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"riskprop/party/dates"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -105,9 +105,11 @@ func Iterations(iterations, periods int) string {
 }
 
 // Count formats n followed by noun, adding "s" unless n is 1.
-func Count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
+func Count(n int, noun string) string { return strconv.Itoa(n) + " " + plural(n, noun) }
+
+func plural(n int, noun string) string {
+	if n == 1 {
+		return noun
 	}
-	return fmt.Sprintf("%d %s", n, noun)
+	return noun + "s"
 }

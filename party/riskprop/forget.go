@@ -11,9 +11,9 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/inputs"
 	"riskprop/party/riskprop/internal/outcomes"
+	"riskprop/party/store"
 )
 
 // Erasure lists the files that [Forget] deletes and keeps at a bank. It contains no account ids. It

@@ -12,8 +12,8 @@ import (
 	"testing/fstest"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/store"
 )
 
 // writtenByRiskprop returns sample riskprop files for 2020-01 and 2020-03, as a map from path to

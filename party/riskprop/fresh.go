@@ -8,9 +8,9 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/session"
+	"riskprop/party/store"
 )
 
 // hasBegun reports whether the watermark file or the log shows that this member has begun the

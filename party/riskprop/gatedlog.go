@@ -8,8 +8,8 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/sent"
+	"riskprop/party/store"
 )
 
 // gatedLog wraps a session's log so that each append must pass the score gate and the watermark

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/month"
+	"riskprop/party/store"
 )
 
 // Month is a bank's work for one month, from the export to the report: see docs/monthly.md.

@@ -12,8 +12,8 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/sent"
+	"riskprop/party/store"
 )
 
 // settings is a snapshot of a month's configuration and invitation, used to detect changes.

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"riskprop/party/client"
-	"riskprop/party/internal/store"
 	"riskprop/party/month"
 	"riskprop/party/riskprop/internal/inputs"
 	"riskprop/party/riskprop/internal/sent"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -3,8 +3,8 @@ package riskprop
 import (
 	"context"
 
-	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/step"
+	"riskprop/party/month/alarm"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/inputs"
 )

@@ -15,11 +15,11 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/monthreport"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

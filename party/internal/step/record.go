@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/party/internal/alarm"
+	"riskprop/party/month/alarm"
 	"riskprop/schema"
 )
 

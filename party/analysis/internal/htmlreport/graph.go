@@ -8,10 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/analysis/internal/htmlreport/layered"
-	"riskprop/party/cases"
 	"riskprop/party/human"
-	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -105,9 +104,9 @@ func Draw(network Network) Graph {
 		}
 		a := newArrow(layout.Routes[i], bendOf(edges[i], edges), width)
 		a.Faded = l.faded()
-		title := fmt.Sprintf("%s in %s, %s", prose.Money(l.Amount), human.Count(l.Count, "payment"), l.When)
+		title := fmt.Sprintf("%s in %s, %s", human.Money(l.Amount), human.Count(l.Count, "payment"), l.When)
 		a.Title = strings.TrimSuffix(title, ", ")
-		a.amount, a.time = prose.Roughly(l.Amount), time
+		a.amount, a.time = human.Roughly(l.Amount), time
 		g.Arrows = append(g.Arrows, a)
 	}
 	g.Labels = placeLabels(g.Arrows, g.Down)
@@ -194,9 +193,9 @@ func (l *link) addSummaryNode(anchor string) {
 	case l.Withdrawal():
 		l.to = sum("cash", "withdrawn")
 	case l.from == nil:
-		l.from = sum("other payers", prose.Count(l.Count, "payment"))
+		l.from = sum("other payers", human.LargeCount(l.Count, "payment"))
 	case l.to == nil:
-		l.to = sum("other payees", prose.Count(l.Count, "payment"))
+		l.to = sum("other payees", human.LargeCount(l.Count, "payment"))
 	}
 }
 
@@ -212,7 +211,7 @@ func NewNode(class, anchor, name, detail string) *Node {
 // WithAmount prefixes the second line of a node with amount, unless the line would then be
 // abbreviated, which would make the amount look smaller.
 func WithAmount(amount float64, detail string) string {
-	if line := prose.Roughly(amount) + " · " + detail; abbreviate(line) == line {
+	if line := human.Roughly(amount) + " · " + detail; abbreviate(line) == line {
 		return line
 	}
 	return detail

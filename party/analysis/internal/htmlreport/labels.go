@@ -7,8 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/analysis/internal/htmlreport/layered"
-	"riskprop/party/cases"
 )
 
 const characterWidth, lineHeight = 7.2, 13 // in pixels

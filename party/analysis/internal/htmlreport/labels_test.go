@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/ledger"
 )
 

@@ -16,7 +16,6 @@ import (
 
 	"riskprop/party/human"
 	"riskprop/party/internal/page"
-	"riskprop/party/internal/prose"
 )
 
 var (
@@ -37,7 +36,7 @@ var (
 )
 
 // First returns the first few ids, which the report lists individually.
-func First(ids []string) []string { return ids[:prose.Listed(len(ids), 6)] }
+func First(ids []string) []string { return ids[:human.Listed(len(ids), 6)] }
 
 // Render executes the report's templates with data and returns the HTML. queries supplies the
 // template functions that depend on the result of the run.
@@ -54,9 +53,9 @@ func Render(data any, queries template.FuncMap) []byte {
 		"less":   func(a, b int) int { return a - b },
 		"first":  First,
 
-		"superseded": supersededBanner, "whole": prose.Integer,
-		"money": prose.Money, "roughly": prose.Roughly, "percent": prose.Percent, "share": human.Percent,
-		"list": human.List, "count": prose.Count, "capitalize": human.Capitalize, "join": strings.Join,
+		"superseded": supersededBanner, "whole": human.Integer,
+		"money": human.Money, "roughly": human.Roughly, "percent": human.WholePercent, "share": human.Percent,
+		"list": human.List, "count": human.Count, "capitalize": human.Capitalize, "join": strings.Join,
 	}
 	maps.Copy(funcs, queries)
 	return page.Render(earnedText+decisionsText+reportText+caseText, funcs, data)

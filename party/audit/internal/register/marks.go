@@ -14,7 +14,7 @@ import (
 	"riskprop/party/audit/internal/heads"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

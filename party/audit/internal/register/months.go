@@ -9,7 +9,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
-	"riskprop/party/internal/prose"
+	"riskprop/party/human"
 	"riskprop/party/month"
 )
 
@@ -217,7 +217,7 @@ func (b *builder) setState(r *Row, t config.Terms) {
 		r.Deviations.addf("%s has no result, although scores were sent", subject)
 	case expired:
 		r.State = StateMissed
-		r.Deviations.addf("%s has no result, and its deadline was %s", subject, prose.Timestamp(deadline))
+		r.Deviations.addf("%s has no result, and its deadline was %s", subject, human.Timestamp(deadline))
 	default:
 		r.State = StateOpen
 	}

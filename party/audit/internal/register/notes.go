@@ -9,7 +9,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
-	"riskprop/party/internal/prose"
+	"riskprop/party/human"
 )
 
 // addCaveats adds notes explaining why some rows may be wrong.
@@ -34,7 +34,7 @@ func (b *builder) addCaveats() {
 	}
 	if released != nil {
 		notes.addf("A bank has released the log of these open months, so a later edition of the invitation "+
-			"may have closed or moved them: %s.", prose.Shorten(released))
+			"may have closed or moved them: %s.", human.Shorten(released))
 	}
 	if missed {
 		notes.addf("A month also appears as missed if a restore has lost its session. " +
@@ -58,7 +58,7 @@ func (b *builder) addSessionNotes(entries []*Entry) {
 	if weak != nil {
 		notes.addf("Keys of fewer than %d bits are only suitable for tests, "+
 			"so anyone with the log or an export may be able to read all scores of: %s.",
-			config.SecureKeyBits, prose.Shorten(weak))
+			config.SecureKeyBits, human.Shorten(weak))
 	}
 	if unexported != nil && b.HasEvidence {
 		notes.addf("These runs are known only from saved heads, and have no valid, complete export to replay: %s.",
@@ -101,7 +101,7 @@ func (b *builder) addNotes() {
 	}
 	if logs := b.uncomparedLogs(); logs != nil {
 		notes.addf("The heads of these logs come from one party, so add another party's copy to compare: %s.",
-			prose.Shorten(logs))
+			human.Shorten(logs))
 	}
 	if slices.ContainsFunc(b.result.Months, func(r *Row) bool { return r.Basis == BasisExports }) {
 		notes.addf("Exports cannot show that their month had no further session. Its log or saved heads can.")
@@ -123,11 +123,11 @@ func (b *builder) addNotes() {
 	}
 	if unread != nil {
 		notes.addf("The months of these logs are omitted, since the configuration names another log, "+
-			"or the bank is not a member of them: %s.", prose.Shorten(unread))
+			"or the bank is not a member of them: %s.", human.Shorten(unread))
 	}
 	if replaced != nil {
 		notes.addf("Earlier editions name logs that neither respond nor have saved heads, "+
-			"and may never have existed: %s.", prose.Shorten(replaced))
+			"and may never have existed: %s.", human.Shorten(replaced))
 	}
 	if !b.Since.IsZero() {
 		notes.addf("Months before %s are omitted, unless a session of theirs began on %s or later.",
@@ -140,6 +140,6 @@ func (b *builder) addNotes() {
 		}
 	}
 	if later != nil {
-		notes.addf("These sessions name a month after %s, and are not checked: %s.", b.Until, prose.Shorten(later))
+		notes.addf("These sessions name a month after %s, and are not checked: %s.", b.Until, human.Shorten(later))
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/internal/prose"
 	"riskprop/schema"
 )
 
@@ -79,7 +78,7 @@ func deadlineOf(m schema.PropagateManifest) string {
 	if m.Deadline == 0 {
 		return "none"
 	}
-	return prose.Timestamp(time.Unix(int64(m.Deadline), 0))
+	return human.Timestamp(time.Unix(int64(m.Deadline), 0))
 }
 
 // noteLateness adds a note if the session began after its deadline. This is not a deviation,
@@ -139,7 +138,7 @@ func countRuns(t config.Terms, entries []*Entry) (runs []string, limit int, devi
 	}
 	if limit > 0 && len(runs) > limit {
 		deviations.addf("%s ran %d times (%s), but max_runs with the agreed repeats allows %d",
-			t.Month, len(runs), prose.Shorten(runs), limit)
+			t.Month, len(runs), human.Shorten(runs), limit)
 	}
 	return runs, limit, deviations
 }

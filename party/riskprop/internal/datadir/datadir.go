@@ -16,8 +16,8 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // Folders gives one invocation access to a bank's monthly data folders.

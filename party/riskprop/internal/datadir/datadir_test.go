@@ -9,8 +9,8 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	_ "riskprop/party/partytest/hermetic"
+	"riskprop/party/store"
 )
 
 const month = "2025-01"

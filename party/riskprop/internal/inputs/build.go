@@ -12,10 +12,10 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
+	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // Builder prepares the data for a month and for the earlier months on which it depends.

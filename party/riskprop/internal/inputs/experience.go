@@ -9,9 +9,9 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/export"
-	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // readExperience reads the experience files (model summaries) shared by the month's member banks.

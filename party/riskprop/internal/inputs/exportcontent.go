@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"riskprop/party/export"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 )
 
 // list lists month's export files, with modification times adjusted by [Exports.backdate].

@@ -12,9 +12,9 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // ExportDir returns the folder into which the bank puts a month's export.

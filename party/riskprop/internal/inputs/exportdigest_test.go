@@ -12,9 +12,9 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // The expected digests come from release 0.3.0. They are stored in monthly.json, so they must never

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
+	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/store"
 )
 
 // baseline returns the data folder with which month's export is compared: the folder of the latest

@@ -19,11 +19,11 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
+	"riskprop/party/store"
 )
 
 // Options specify the month that a [Reader] or [Builder] works on and the location of its files.

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"riskprop/party/internal/mangled"
-	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // trainableReports returns the reports whose month has data to train on.

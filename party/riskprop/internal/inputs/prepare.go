@@ -12,10 +12,10 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/human"
-	"riskprop/party/internal/alarm"
-	"riskprop/party/internal/store"
+	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/sent"
+	"riskprop/party/store"
 )
 
 // findings holds the problems that converting an export has revealed. The fields are saved in the

@@ -10,8 +10,8 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // describeFiles returns the value of step.Record.Written for the data in dir.

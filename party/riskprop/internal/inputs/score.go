@@ -13,13 +13,13 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/month/alarm"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -12,8 +12,8 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/datadir"
+	"riskprop/party/store"
 )
 
 // Missing lists missing training inputs. It checks the labels file and each earlier month that has

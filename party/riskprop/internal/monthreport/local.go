@@ -13,11 +13,11 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
+	"riskprop/party/store"
 )
 
 // Local maintains a report computed from the bank's own data while a month has no joint result. The

@@ -6,10 +6,10 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
+	"riskprop/party/store"
 )
 
 // An earlier month's edited scores are no input any more, but the digest that release 0.8.0

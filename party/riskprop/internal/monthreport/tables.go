@@ -8,8 +8,8 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 func (w *Writer) tables(month store.Month) store.Tables {

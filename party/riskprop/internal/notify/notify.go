@@ -8,7 +8,7 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/human"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 )
 
 // Notifier adds redaction and deduplication to hooks. The zero value is silent.

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // eventMonth returns the month of e's date, or "" if it has none.

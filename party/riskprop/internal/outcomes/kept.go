@@ -16,8 +16,8 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // keptHeader is the header of the JSON file that stores the last readable outcomes. The "events"

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 type testBank struct {

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/alarm"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
+	"riskprop/party/month/alarm"
+	"riskprop/party/store"
 )
 
 // State summarizes the parsed labels. It is convertible to riskprop.LabelState, which documents the

@@ -9,10 +9,10 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // TestVersionsOfTheLabels reads successive versions of a labels file, each with a new Reader. In

@@ -15,9 +15,9 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/mangled"
-	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/store"
 )
 
 // Reader tracks changes to a bank's labels during one invocation. Read is safe for concurrent use.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 )
 
 // Adopt merges a bank's watermarks and run records from dir into the bank's state folder. It never

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 )
 
 func TestAdoptKeepsTheStricterWatermark(t *testing.T) {

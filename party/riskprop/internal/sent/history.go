@@ -17,7 +17,7 @@ import (
 	"slices"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	_ "riskprop/party/partytest/hermetic"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -15,8 +15,8 @@ import (
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/node"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

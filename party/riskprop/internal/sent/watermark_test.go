@@ -14,9 +14,9 @@ import (
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 

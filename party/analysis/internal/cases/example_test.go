@@ -3,7 +3,7 @@ package cases_test
 import (
 	"fmt"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/ledger"
 )
 

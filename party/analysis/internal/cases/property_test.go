@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/party/cases"
+	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/ledger"
 )
 

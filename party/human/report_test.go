@@ -1,4 +1,4 @@
-package prose
+package human
 
 import "testing"
 
@@ -11,9 +11,9 @@ func TestListed(t *testing.T) {
 	}
 }
 
-func TestPercent(t *testing.T) {
+func TestWholePercent(t *testing.T) {
 	for share, want := range map[float64]string{0: "0 %", 0.0049: "< 1 %", 0.005: "< 1 %", 0.0051: "1 %", 1: "100 %"} {
-		if got := Percent(share); got != want {
+		if got := WholePercent(share); got != want {
 			t.Errorf("%v: %q, want %q", share, got, want)
 		}
 	}

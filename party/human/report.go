@@ -1,6 +1,4 @@
-// Package prose formats the numbers, times and lists in reports. It complements package human,
-// whose API is public.
-package prose
+package human
 
 import (
 	"fmt"
@@ -10,13 +8,11 @@ import (
 
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
-
-	"riskprop/party/human"
 )
 
-// Percent formats a fraction as a whole percentage. It returns "< 1 %" for positive values that
-// would round to zero.
-func Percent(share float64) string {
+// WholePercent formats a fraction as a whole percentage. It returns "< 1 %" for positive values
+// that would round to zero.
+func WholePercent(share float64) string {
 	if share > 0 && share <= 0.005 { // exactly 0.5 % also rounds to zero
 		return "< 1 %"
 	}
@@ -37,11 +33,8 @@ func Roughly(x float64) string {
 	return english.Sprintf("%.0f", x)
 }
 
-// Count is like [human.Count], but with thousands separators.
-func Count(n int, noun string) string {
-	_, noun, _ = strings.Cut(human.Count(n, noun), " ")
-	return english.Sprintf("%d %s", n, noun)
-}
+// LargeCount is like [Count], but with thousands separators.
+func LargeCount(n int, noun string) string { return Integer(n) + " " + plural(n, noun) }
 
 // Integer formats n with thousands separators.
 func Integer(n int) string { return english.Sprint(n) }
@@ -70,5 +63,5 @@ func Timestamp(t time.Time) string {
 	if t.IsZero() {
 		return "an unknown time"
 	}
-	return t.UTC().Format(human.Time)
+	return t.UTC().Format(Time)
 }
