@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
-	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 // TestWalkthrough runs the commands in docs/data.md and checks the scores that the page shows.
@@ -28,7 +28,7 @@ func TestWalkthrough(t *testing.T) {
 		t.Errorf("the highest scores are not those of the page: %v\n%s", err, top)
 	}
 	for _, bank := range []string{"alice", "bob", "charlie"} {
-		got, err := analysis.ReadScores(filepath.Join(work, "scores", bank, config.ScoresFile))
+		got, err := analysis.ReadScores(filepath.Join(work, "scores", bank, store.ScoresFile))
 		clean, other := analysis.ReadScores(filepath.Join("../../exampledata", bank, "expected.csv"))
 		if err := errors.Join(err, other); err != nil || len(got) != len(clean) {
 			t.Fatalf("%s: %d scores, %v", bank, len(got), err)

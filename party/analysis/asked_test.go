@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 func TestAskedFindsOnlyRealDifferences(t *testing.T) {
@@ -64,9 +65,9 @@ func TestAskedFindsOnlyRealDifferences(t *testing.T) {
 		}
 		r := requestResult(t, config.Parameters{}, "here", "H1,1\n",
 			",,H1,here,1,2026-11-13\n"+rows(c.booked, "%[3]s"))
-		r.Folder = filepath.Dir(requestFile(t, config.TotalsFile, totals))
+		r.Folder = filepath.Dir(requestFile(t, store.TotalsFile, totals))
 		margin := "id_source,bank_source,id_destination,bank_destination,amount,count,date\n" + rows(c.margin, "%s,%s")
-		if err := os.WriteFile(filepath.Join(r.Folder, config.MarginFile), []byte(margin), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(r.Folder, store.MarginFile), []byte(margin), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		a := askedAbout(t, r, requestHeader+rows(c.listed, c.currency+",%s,%s,here"))[0]

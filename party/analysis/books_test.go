@@ -22,6 +22,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -267,8 +268,8 @@ func (b *books) ledger(t *testing.T, bank string, rules ledger.Rules) *ledger.Le
 	t.Helper()
 	accounts, transactions := b.files(bank)
 	l, err := ledger.Read(rules.Itemized(), bank, consortium,
-		ledger.File{Name: config.AccountsFile, Data: accounts},
-		ledger.File{Name: config.TransactionsFile, Data: transactions})
+		ledger.File{Name: store.AccountsFile, Data: accounts},
+		ledger.File{Name: store.TransactionsFile, Data: transactions})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -394,9 +395,9 @@ func (b *books) reread(t *testing.T, r *analysis.Result) *analysis.Result {
 	for _, id := range b.ids() {
 		labels = fmt.Appendf(labels, "%s,%s\n", id, b.outcomes[id])
 	}
-	putFile(t, data, config.AccountsFile, accounts)
-	putFile(t, data, config.TransactionsFile, transactions)
-	putFile(t, data, config.LabelsFile, labels)
+	putFile(t, data, store.AccountsFile, accounts)
+	putFile(t, data, store.TransactionsFile, transactions)
+	putFile(t, data, store.LabelsFile, labels)
 	if err := r.Write(scores); err != nil {
 		t.Fatal(err)
 	}

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"riskprop/party/analysis/internal/cases"
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
+	"riskprop/party/store"
 )
 
 // Case is a group of alerts to be investigated together; see [cases.Find].
@@ -128,7 +128,7 @@ func (r *Result) Warnings() []string {
 		warnings = append(warnings, warning)
 	}
 	if r.reranked {
-		warnings = append(warnings, r.Run.FileName(config.ScoresFile)+" has rounded or changed scores that no longer "+
+		warnings = append(warnings, r.Run.FileName(store.ScoresFile)+" has rounded or changed scores that no longer "+
 			"give its ranks, so the alerts may be wrong: rename the file, and run the month or session again")
 	}
 	return warnings

@@ -15,6 +15,7 @@ import (
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -247,7 +248,7 @@ func TestUnknownAccountWithAnOutcome(t *testing.T) {
 	l := read(t, ledger.Rules{}, "007001,0.5,\n", "")
 	for _, label := range []string{ledger.Reported, ledger.Cleared} {
 		dir := t.TempDir()
-		err := os.WriteFile(filepath.Join(dir, config.LabelsFile), []byte("id,label\n7001,"+label+"\n"), 0o600)
+		err := os.WriteFile(filepath.Join(dir, store.LabelsFile), []byte("id,label\n7001,"+label+"\n"), 0o600)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,9 +13,6 @@ import (
 	"riskprop/party/store"
 )
 
-// earnedFile stores [Result.Earned] next to each report.
-const earnedFile = "earned.json"
-
 // The values of [EarnedMonth.State].
 const (
 	stateRecorded   = "recorded"
@@ -65,7 +62,7 @@ type storedRun struct {
 	frozen
 	run     store.Run
 	state   string
-	written bool // whether CasesFile or an alert snapshot exists; if so, Freeze does nothing
+	written bool // whether store.CasesFile or an alert snapshot exists; if so, Freeze does nothing
 }
 
 // storedIn returns a store.Run that identifies r in the folder dir.
@@ -81,13 +78,13 @@ func (r Run) storedIn(dir string) store.Run {
 func readStoredRun(run store.Run) storedRun {
 	s := storedRun{run: run}
 	s.frozen, s.state = readFrozen(run)
-	s.written = s.state != stateUnrecorded || store.Exists(run.Path(CasesFile))
+	s.written = s.state != stateUnrecorded || store.Exists(run.Path(store.CasesFile))
 	return s
 }
 
 func (s storedRun) month() string { return cmp.Or(string(s.run.Month()), s.Month) }
 
-// ReadHistory loads the alert snapshots (see [FrozenFile]) of this run and the bank's earlier runs.
+// ReadHistory loads the alert snapshots (see [store.FrozenFile]) of this run and the bank's earlier runs.
 // dir is this run's folder, and need not exist. Earlier runs are found in sibling folders, and by
 // following [Earned.Previous] back from the run given to [Result.Follow]. A damaged run is not an
 // error; [Result.Earned] flags it.
@@ -128,7 +125,7 @@ func (r *Result) ReadHistory(dir string) {
 // linkedRun returns the folder recorded as [Earned.Previous] by the run in dir, or "".
 func linkedRun(dir string) string {
 	var e Earned
-	text, _ := disk.ReadText(filepath.Join(dir, earnedFile)) // an unreadable file ends the chain of runs
+	text, _ := disk.ReadText(filepath.Join(dir, store.EarnedFile)) // an unreadable file ends the chain of runs
 	if json.Unmarshal(text, &e) != nil || e.Previous == "" {
 		return ""
 	}

@@ -12,6 +12,7 @@ import (
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 // testBank simulates a bank's monthly runs. Its account ids are single letters, and its default
@@ -214,7 +215,7 @@ func TestEarnedWithDamagedOrMissingFiles(t *testing.T) {
 		p.check(os.WriteFile(filepath.Join(p.dir, name), good, 0o600))
 	}
 	p.want(p.run("run-2026-02", "b", "b"), "001 000 000", "001 000 000", "002 000 000")
-	path := filepath.Join(p.dir, "run-2026-01", FrozenFile)
+	path := filepath.Join(p.dir, "run-2026-01", store.FrozenFile)
 	p.check(os.Truncate(path, 9))
 	p.want(p.run("run-2026-01", "a", "a"), stateDamaged, "000 000 000")
 	p.check(os.Remove(path))
@@ -236,7 +237,7 @@ func TestComparisonNeedsAnOutcome(t *testing.T) {
 	want(p.run("run-2026-01", "abcd", "acbd"), false)
 	p.labels += " c,cleared"
 	want(p.run("run-2026-01", "abcd", "acbd"), true)
-	p.check(os.Truncate(filepath.Join(p.dir, "run-2026-01", FrozenFile), 9))
+	p.check(os.Truncate(filepath.Join(p.dir, "run-2026-01", store.FrozenFile), 9))
 	want(p.run("run-2026-02", "x", "x"), true)
 }
 

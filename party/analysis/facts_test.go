@@ -10,6 +10,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -52,7 +53,7 @@ func withReasons(t *testing.T, b *books, text string) *analysis.Result {
 	t.Helper()
 	r := b.alone(t)
 	r.Folder = t.TempDir()
-	putFile(t, r.Folder, config.ReasonsFile, []byte(text))
+	putFile(t, r.Folder, store.ReasonsFile, []byte(text))
 	return r
 }
 
@@ -207,7 +208,7 @@ func TestDamagedReasons(t *testing.T) {
 		"id,score\nm,0.8\n":             ":",
 	} {
 		r := withReasons(t, outlierBooks(), text)
-		place = filepath.Join(r.Folder, config.ReasonsFile) + place
+		place = filepath.Join(r.Folder, store.ReasonsFile) + place
 		if warnings := r.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], place) {
 			t.Errorf("%q: the warnings %q lack %s", text, warnings, place)
 		}
@@ -215,7 +216,7 @@ func TestDamagedReasons(t *testing.T) {
 		if len(out.page.find(".case")) != 1 || out.members(1)[customer("m")]["role"] != "alert" {
 			t.Errorf("%q: the case is missing from the page or from %v", text, out.rows)
 		}
-		if !strings.Contains(out.page.text(), config.ReasonsFile+":") {
+		if !strings.Contains(out.page.text(), store.ReasonsFile+":") {
 			t.Errorf("%q: the page has no warning", text)
 		}
 		if got := statedBehaviours(r, "m"); got != "" {

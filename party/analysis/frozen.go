@@ -14,10 +14,7 @@ import (
 	"riskprop/party/store"
 )
 
-// FrozenFile stores a snapshot of a run's alerts, taken when its results were first written.
-const FrozenFile = "alerts.json"
-
-// frozen is the content of a [FrozenFile]. For a local report it lists no alerts.
+// frozen is the content of a [store.FrozenFile]. For a local report it lists no alerts.
 type frozen struct {
 	Version int      `json:"version"`
 	Data    string   `json:"data"` // data digest from run.json
@@ -31,9 +28,9 @@ type frozen struct {
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 }
 
-// readFrozen reads run's [FrozenFile]. f is empty unless state is stateRecorded.
+// readFrozen reads run's [store.FrozenFile]. f is empty unless state is stateRecorded.
 func readFrozen(run store.Run) (f frozen, state string) {
-	text, err := disk.ReadText(run.Path(FrozenFile))
+	text, err := disk.ReadText(run.Path(store.FrozenFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return frozen{}, stateUnrecorded

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
-	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 // labelledPage returns the November 2026 report and the label warnings, given the space-separated
@@ -15,14 +15,14 @@ import (
 func labelledPage(t *testing.T, lines string) (page, warnings string) {
 	t.Helper()
 	r := labelledResult(t, lines)
-	return requestTexts(t, r.ReportFiles(""))[analysis.ReportFile], strings.Join(r.Labels.Warnings, "\n")
+	return requestTexts(t, r.ReportFiles(""))[store.ReportFile], strings.Join(r.Labels.Warnings, "\n")
 }
 
 func labelledResult(t *testing.T, lines string) *analysis.Result {
 	t.Helper()
 	r := requestSample(t)
 	r.Limits.Capacity = 4
-	r.Folder = filepath.Dir(requestFile(t, config.LabelsFile, "id,label,date\n"+strings.ReplaceAll(lines, " ", "\n")))
+	r.Folder = filepath.Dir(requestFile(t, store.LabelsFile, "id,label,date\n"+strings.ReplaceAll(lines, " ", "\n")))
 	if err := r.ReadLabels(); err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestUndatedReportIsAtTheTop(t *testing.T) {
 		if known {
 			r.Freeze()
 		}
-		top, _, _ := strings.Cut(requestTexts(t, r.ReportFiles(""))[analysis.ReportFile], "</header>")
+		top, _, _ := strings.Cut(requestTexts(t, r.ReportFiles(""))[store.ReportFile], "</header>")
 		if strings.Contains(top, ">H3<") != known {
 			t.Errorf("known before the run: %t, but the top says otherwise", known)
 		}

@@ -8,12 +8,9 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
-
-// LocalPrefix is prepended to a local report's file names, except run.json, so that searches for
-// joint results do not match them.
-const LocalPrefix = "local-"
 
 // Local marks a run as a local report, which a bank computes from its own data when a month has no
 // joint result.
@@ -22,10 +19,10 @@ type Local struct {
 	Inputs string `json:"inputs"` // fingerprint of the data, labels and terms
 }
 
-// FileName returns the output file name, with [LocalPrefix] added for a local report.
+// FileName returns the output file name, with [store.LocalPrefix] added for a local report.
 func (r Run) FileName(name string) string {
 	if r.Local != nil {
-		return LocalPrefix + name
+		return store.LocalPrefix + name
 	}
 	return name
 }
@@ -42,7 +39,7 @@ func (mark Local) Result(m schema.PropagateManifest, banks []string, l *ledger.L
 // local HTML report is missing or run.json is missing or damaged.
 func ReadLocal(dir string) Local {
 	run, err := readRun(dir)
-	_, missing := os.Stat(filepath.Join(dir, LocalPrefix+ReportFile))
+	_, missing := os.Stat(filepath.Join(dir, store.LocalPrefix+store.ReportFile))
 	if err != nil || missing != nil || run.Local == nil {
 		return Local{}
 	}
@@ -57,7 +54,7 @@ func (mark Local) Write(dir string) error {
 		return err
 	}
 	run.Local = &mark
-	out, name := disk.Output{Dir: dir, Private: true, Shared: true}, run.FileName(ReportFile)
+	out, name := disk.Output{Dir: dir, Private: true, Shared: true}, run.FileName(store.ReportFile)
 	page, err := disk.ReadText(out.Path(name))
 	if err != nil {
 		return err
@@ -66,5 +63,5 @@ func (mark Local) Write(dir string) error {
 	if !found {
 		return fmt.Errorf("%s has been modified: remove it", out.Path(name))
 	}
-	return out.Write(disk.File{Path: name, Data: page}, disk.File{Path: RunFile, Data: run.marshal()})
+	return out.Write(disk.File{Path: name, Data: page}, disk.File{Path: store.RunFile, Data: run.marshal()})
 }

@@ -12,6 +12,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // Match summarizes how well this bank's edges match the edges of one peer; see [ledger.PeerMatch].
@@ -59,16 +60,13 @@ func (p Match) Shares() string {
 		human.Percent(p.UnmatchedEdges), human.Percent(p.UnmatchedMoney))
 }
 
-// UnmatchedFile is the file that lists edges to reconcile. It contains other banks' account ids.
-const UnmatchedFile = "unmatched.csv"
-
 // Unmatched returns the unmatched.csv to write in folder. It lists this bank's edges that the peer
 // omits or records with a different amount. Edges known only to the peer appear in the peer's file.
 func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	reasons := map[ledger.Status]string{ledger.Unlisted: "only_here", ledger.AmountDiffers: "amounts_differ"}
 	effects := map[ledger.Effect]string{ledger.Ignored: "ignored", ledger.Counted: "counted",
 		ledger.Unconfirmed: "unconfirmed"}
-	return disk.File{Path: filepath.Join(folder, UnmatchedFile), Text: func(to io.Writer) error {
+	return disk.File{Path: filepath.Join(folder, store.UnmatchedFile), Text: func(to io.Writer) error {
 		w := tabular.NewWriter(to)
 		w.Write("id_source", "bank_source", "id_destination", "bank_destination",
 			"amount", "period", "reason", "effect")

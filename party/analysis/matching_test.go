@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
+	"riskprop/party/store"
 )
 
 func TestNearlyAllAmountsDiffer(t *testing.T) {
@@ -19,7 +20,7 @@ func TestNearlyAllAmountsDiffer(t *testing.T) {
 	} {
 		r := requestSample(t)
 		r.Run.Matching = []analysis.Match{match}
-		page := requestTexts(t, r.ReportFiles(""))[analysis.ReportFile]
+		page := requestTexts(t, r.ReportFiles(""))[store.ReportFile]
 		warning := match.Warning("here")
 		if strings.Contains(warning, "cents") != want || strings.Contains(page, "in cents") != want ||
 			strings.Contains(warning, "unmatched") != match.Poor() {

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"riskprop/bus/disk"
-	"riskprop/party/config"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/store"
 )
@@ -34,7 +33,7 @@ func (r *Result) readCauses() (causeMap, error) {
 	if r.Folder == "" {
 		return nil, nil
 	}
-	path, causes := filepath.Join(r.Folder, config.ReasonsFile), make(causeMap)
+	path, causes := filepath.Join(r.Folder, store.ReasonsFile), make(causeMap)
 	at, found := 0, false
 	var someCurrent, someOutdated bool
 	shared := make(map[cause]cause) // intern causes, since a CSV field keeps its whole row in memory
@@ -77,7 +76,7 @@ func (r *Result) readCauses() (causeMap, error) {
 // ModelWarning returns a warning if the initial scores come from a model that its training found to
 // be hardly better than chance. Otherwise it returns "".
 func (r *Result) ModelWarning() string {
-	if r.Folder == "" || !store.Exists(filepath.Join(r.Folder, config.WeakModelFile)) {
+	if r.Folder == "" || !store.Exists(filepath.Join(r.Folder, store.WeakModelFile)) {
 		return ""
 	}
 	if causes, err := r.factCache.causes(); causes == nil && err == nil { // other scores have replaced the model's

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 // Only the highest scores have rows in reasons.csv, but the model gave the others too.
@@ -29,9 +29,9 @@ func TestOriginOfInitialScores(t *testing.T) {
 		b.scores = map[string]float64{"high": 0.8, "low": 0.1, "edited": 0.99, "suspect": 1}
 		r := b.alone(t)
 		r.Folder = t.TempDir()
-		putFile(t, r.Folder, config.WeakModelFile, nil)
+		putFile(t, r.Folder, store.WeakModelFile, nil)
 		if c.reasons != "" {
-			putFile(t, r.Folder, config.ReasonsFile, []byte(c.reasons))
+			putFile(t, r.Folder, store.ReasonsFile, []byte(c.reasons))
 		}
 		for _, a := range r.Accounts {
 			reason := r.Reasons(a)[0]

@@ -96,7 +96,7 @@ func (r *Result) Follow(path string) error {
 	case r.Run.month() != "" && run.month() > r.Run.month():
 		return fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
 	}
-	alerts := r.readAlerts(filepath.Join(dir, run.FileName(CasesFile)), scores)
+	alerts := r.readAlerts(filepath.Join(dir, run.FileName(store.CasesFile)), scores)
 	p := &previous{Run: run, Name: cmp.Or(run.Parameters["covers"], run.month(), dir), Recorded: alerts != nil,
 		current: r.ledger, accounts: make([]standing, len(r.ledger.Accounts))}
 	current := make([]ledger.Score, len(r.ledger.Accounts))

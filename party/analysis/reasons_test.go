@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"riskprop/party/analysis"
-	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // factSentence matches the sentence that describes one behaviour of an account. In its template,
@@ -166,7 +166,7 @@ func (x trial) writeReasons(t *testing.T) (lines map[string][]reasonLine, replac
 	if x.Folder == "" {
 		x.Folder = t.TempDir()
 	}
-	putFile(t, x.Folder, config.ReasonsFile, text)
+	putFile(t, x.Folder, store.ReasonsFile, text)
 	return lines, replaced
 }
 

@@ -10,6 +10,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 var (
@@ -22,10 +23,10 @@ var (
 func renderCases(t *testing.T, r *analysis.Result) (path string, pasted []string) {
 	t.Helper()
 	files := requestTexts(t, r.ReportFiles(""))
-	for _, m := range pastedCase.FindAllStringSubmatch(files[analysis.ReportFile], -1) {
+	for _, m := range pastedCase.FindAllStringSubmatch(files[store.ReportFile], -1) {
 		pasted = append(pasted, m[1])
 	}
-	return requestFile(t, analysis.CasesFile, files[analysis.CasesFile]), pasted
+	return requestFile(t, store.CasesFile, files[store.CasesFile]), pasted
 }
 
 // As outcomes and limits change, a command copied from an earlier report must work if and only if a
@@ -120,7 +121,7 @@ func TestReferenceIsChecked(t *testing.T) {
 	if err := try(r, small.Cases()[0].Reference); err == nil || !strings.Contains(err.Error(), reference) {
 		t.Errorf("a case that has grown gives %v, want its new reference", err)
 	}
-	if page := requestTexts(t, r.ReportFiles(""))[analysis.ReportFile]; !strings.Contains(page, `id="case-2"`) {
+	if page := requestTexts(t, r.ReportFiles(""))[store.ReportFile]; !strings.Contains(page, `id="case-2"`) {
 		t.Error("the anchors of released pages are gone")
 	}
 	other, later := twoCaseBooks(), twoCaseBooks().alone(t)

@@ -17,6 +17,7 @@ import (
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -119,7 +120,7 @@ func requestTexts(t *testing.T, files []disk.File) map[string]string {
 // content of cases.csv.
 func requestsOf(t *testing.T, r *analysis.Result, cases string, all bool, numbers ...int) map[string]string {
 	t.Helper()
-	files, err := r.Requests(requestFile(t, analysis.CasesFile, cases), numbers, all)
+	files, err := r.Requests(requestFile(t, store.CasesFile, cases), numbers, all)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -239,7 +240,7 @@ func TestRequestFollowsTheCases(t *testing.T) {
 		for _, share := range []float64{0, 0.25} {
 			r := requestResult(t, config.Parameters{Method: method, AlertShare: share}, "here",
 				requestScores, requestPayments)
-			cases := requestTexts(t, r.ReportFiles(""))[analysis.CasesFile]
+			cases := requestTexts(t, r.ReportFiles(""))[store.CasesFile]
 			c := r.Cases()[0]
 			files := requestsOf(t, r, cases, false, c.Number)
 			if len(files) != 2*len(c.Ask) {
@@ -282,7 +283,7 @@ func TestRequestRejectsInvalidSelection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := requestSample(t)
 			r.Labels.Outcomes = map[string]string{"H3": ledger.Cleared}
-			files, err := r.Requests(requestFile(t, analysis.CasesFile, c.cases), c.numbers, false)
+			files, err := r.Requests(requestFile(t, store.CasesFile, c.cases), c.numbers, false)
 			if err == nil || !strings.Contains(err.Error(), c.want) || files != nil {
 				t.Errorf("%d files and %v, want an error with %q", len(files), err, c.want)
 			}
@@ -299,7 +300,7 @@ func TestRequestStaysInItsFolder(t *testing.T) {
 		payments += "H1,here,F1," + bank + ",900,2026-11-02\n"
 	}
 	r := requestResult(t, config.Parameters{}, "here", "H1,1\n", payments)
-	files := requestsOf(t, r, requestTexts(t, r.ReportFiles(""))[analysis.CasesFile], true, 1)
+	files := requestsOf(t, r, requestTexts(t, r.ReportFiles(""))[store.CasesFile], true, 1)
 	if len(files) != 2*len(names) {
 		t.Errorf("%d files for %d banks", len(files), len(names))
 	}
@@ -320,7 +321,7 @@ func TestRequestKeepsIDs(t *testing.T) {
 		ours := `"` + strings.ReplaceAll(id, `"`, `""`) + `0"`
 		payment := theirs + ",there," + ours + ",here,1234.567,2026-11-02\n"
 		r := requestResult(t, config.Parameters{}, "here", ours+",1\n", payment)
-		files := requestsOf(t, r, requestTexts(t, r.ReportFiles(""))[analysis.CasesFile], false, 1)
+		files := requestsOf(t, r, requestTexts(t, r.ReportFiles(""))[store.CasesFile], false, 1)
 
 		page := pagetest.Read(t, []byte(files["here-to-there.html"]))
 		if elements == nil {
@@ -472,7 +473,7 @@ func TestRequestToUnknownBanks(t *testing.T) {
 	for _, bank := range []string{config.OutsideBank, "NOTPROVIDED"} {
 		payments := strings.ReplaceAll("H1,here,F1,?,900,\nH1,here,F2,?,800,\nF1,?,H1,here,700,\n", "?", bank)
 		r := requestResult(t, config.Parameters{}, "here", "H1,1\n", payments)
-		files := requestsOf(t, r, requestTexts(t, r.ReportFiles(""))[analysis.CasesFile], true, 1)
+		files := requestsOf(t, r, requestTexts(t, r.ReportFiles(""))[store.CasesFile], true, 1)
 		if len(files) != 4 {
 			t.Errorf("%s: %d files", bank, len(files))
 		}

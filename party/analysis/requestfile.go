@@ -91,7 +91,7 @@ func parseBooking(table *tabular.Reader, cells []string) (booking, error) {
 // readMargin returns the payments booked just before or after the run's periods, for the
 // payer-payee pairs in the asked map. It reads adjacent.csv or, if that is missing, margin.csv.
 func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (rows []booking, err error) {
-	for _, name := range []string{config.AdjacentFile, config.MarginFile} {
+	for _, name := range []string{store.AdjacentFile, store.MarginFile} {
 		path := filepath.Join(r.Folder, name)
 		text, err := disk.ReadText(path)
 		if r.Folder == "" || errors.Is(err, os.ErrNotExist) {
@@ -101,7 +101,7 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 		}
 		// With several periods, margin.csv may repeat payments that are already booked in another
 		// period.
-		repeats := name == config.MarginFile && r.book().periods
+		repeats := name == store.MarginFile && r.book().periods
 		columns := slices.Concat(requestColumns[:7], []string{"date"})
 		err = eachRowOf(path, text, columns, 5, func(table *tabular.Reader, cells []string) error {
 			b, err := parseBooking(table, cells) // margin files may omit amounts; such rows are skipped
@@ -120,7 +120,7 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 // outside the month. This happens with data from release 0.3.0. The fallback, margin.csv, has only
 // one total per payer-payee pair and omits pairs that also occur within the month.
 func (r *Result) hasCoarseMargin() bool {
-	_, err := os.Stat(filepath.Join(r.Folder, config.AdjacentFile))
+	_, err := os.Stat(filepath.Join(r.Folder, store.AdjacentFile))
 	return err != nil && store.ReadTotals(r.Folder).Rows.Outside > 0
 }
 

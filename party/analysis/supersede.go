@@ -7,6 +7,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis/internal/htmlreport"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -26,14 +27,14 @@ func Supersede(dir, by string) error {
 	}
 	if err == nil && run.SupersededBy != by {
 		run.SupersededBy = by
-		files = append(files, disk.File{Path: RunFile, Data: run.marshal()})
+		files = append(files, disk.File{Path: store.RunFile, Data: run.marshal()})
 	}
-	page, err := disk.ReadText(out.Path(ReportFile))
+	page, err := disk.ReadText(out.Path(store.ReportFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if marked := htmlreport.SetSuperseded(page, by); !bytes.Equal(marked, page) {
-		files = append(files, disk.File{Path: ReportFile, Data: marked})
+		files = append(files, disk.File{Path: store.ReportFile, Data: marked})
 	}
 	_ = disk.Sweep(dir) // remove stale temporary files now, as this may be the last write to dir
 	return out.Write(files...)

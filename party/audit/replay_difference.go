@@ -20,6 +20,7 @@ import (
 	"riskprop/party/node"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -110,18 +111,18 @@ func (b *bank) ownMessage(ctx context.Context, log bus.Log, keys party.SessionKe
 // known.
 func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
 	if change == propagate.Removed && rules.Reconcile {
-		return config.TransactionsFile + " or " + config.MarginFile +
+		return store.TransactionsFile + " or " + store.MarginFile +
 			": some payments with other banks have been removed since the session", nil
 	}
 	if change == propagate.Removed {
-		return config.TransactionsFile + ": some transactions with other banks have been removed since the session", nil
+		return store.TransactionsFile + ": some transactions with other banks have been removed since the session", nil
 	}
 	if edge.Amount.IsZero() {
 		return fmt.Sprintf("%s: the payment from %.40q at %s to %.40q at %s "+
 			"has been added or changed since the session",
-			config.MarginFile, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank), nil
+			store.MarginFile, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank), nil
 	}
-	where, err := b.lineOf(config.TransactionsFile, map[string]string{
+	where, err := b.lineOf(store.TransactionsFile, map[string]string{
 		"id_source": edge.Source.ID, "bank_source": edge.Source.Bank,
 		"id_destination": edge.Destination.ID, "bank_destination": edge.Destination.Bank,
 		"period": strconv.Itoa(edge.Period),
@@ -147,7 +148,7 @@ func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.De
 	then := initialScores(s.Propagate, key, own)
 	if len(then) != len(l.Accounts) {
 		return fmt.Sprintf("%s has %d accounts, but had %d in the session",
-			config.AccountsFile, len(l.Accounts), len(then)), nil
+			store.AccountsFile, len(l.Accounts), len(then)), nil
 	}
 	if s.Propagate.Neighbourhood {
 		matching, err := b.rematch(ctx, log, s, key, l, tags)
@@ -160,7 +161,7 @@ func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.De
 		if then[i].Cmp(fixed.Score(account.Sent(), bits)) == 0 {
 			continue
 		}
-		where, err := b.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
+		where, err := b.lineOf(store.AccountsFile, map[string]string{"id": account.ID})
 		return fmt.Sprintf("%s: the score of %.40q is %v, but was %.9f in the session",
 			where, account.ID, account.Sent(), fixed.Float(then[i], bits)), err
 	}
@@ -196,7 +197,7 @@ func (b *bank) lineOf(name string, values map[string]string) (string, error) {
 		return "", err
 	}
 	file, key := input.Accounts, "id"
-	if name == config.TransactionsFile {
+	if name == store.TransactionsFile {
 		file, key = input.Transactions, "id_destination"
 	}
 	path, _ := file.Open()

@@ -8,11 +8,11 @@ import (
 	"riskprop/bus"
 	"riskprop/crypto/fixed"
 	"riskprop/party"
-	"riskprop/party/config"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
+	"riskprop/party/store"
 )
 
 // rematch replays the rounds in which the member matched its edges with the other banks, and
@@ -71,7 +71,7 @@ func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, recorded []
 		if recorded[i].Cmp(root.Divide(fixed.Score(account.Sent(), bits))) == 0 {
 			continue
 		}
-		where, err := b.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
+		where, err := b.lineOf(store.AccountsFile, map[string]string{"id": account.ID})
 		was := fixed.Float(root.Multiply(recorded[i]), bits)
 		if degrees[account.ID].IsZero() || was > 1+1e-9 {
 			return fmt.Sprintf("%s: the transactions of %.40q within the bank have changed since the session",

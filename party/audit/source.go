@@ -19,6 +19,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/session"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -159,11 +160,11 @@ func (a *audit) identifyFiles(r *Report) ([]File, error) {
 	paths := slices.Clone(a.Files)
 	s := r.replayed()
 	if s != nil && s.Bank.Data != "" {
-		paths = append(paths, filepath.Join(a.bank.folder, config.AccountsFile),
-			filepath.Join(a.bank.folder, config.TransactionsFile))
+		paths = append(paths, filepath.Join(a.bank.folder, store.AccountsFile),
+			filepath.Join(a.bank.folder, store.TransactionsFile))
 	}
 	if s != nil && s.Bank.Data != "" && s.Bank.margin {
-		paths = append(paths, filepath.Join(a.bank.folder, config.MarginFile))
+		paths = append(paths, filepath.Join(a.bank.folder, store.MarginFile))
 	}
 	if a.Scores != "" {
 		paths = append(paths, a.Scores)

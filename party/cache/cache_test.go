@@ -15,6 +15,7 @@ import (
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 const margin = "id_source,bank_source,id_destination,bank_destination,amount\nb1x,bob,a1,alice,1\n"
@@ -53,8 +54,8 @@ func newFolder(t *testing.T, month int) *folder {
 		rows = fmt.Appendf(rows, "b%d,bob,a%d,alice,%d.5,%d,2026-%02d-%02d,\n",
 			random.IntN(900), random.IntN(size), random.IntN(99), i%28, month, 1+i%28)
 	}
-	f.write(config.AccountsFile, accounts)
-	f.write(config.TransactionsFile, rows)
+	f.write(store.AccountsFile, accounts)
+	f.write(store.TransactionsFile, rows)
 	return f
 }
 
@@ -85,10 +86,10 @@ func TestLedgerCacheInvalidation(t *testing.T) {
 		change func()
 	}{
 		{"at first", func() {}},
-		{"an amount", func() { f.edit(config.TransactionsFile, ".5,", ".6,") }},
-		{"a score", func() { f.edit(config.AccountsFile, "0.25", "0.35") }},
-		{"a margin", func() { f.write(config.MarginFile, []byte(margin)) }},
-		{"the margin", func() { f.edit(config.MarginFile, "x,", "y,") }},
+		{"an amount", func() { f.edit(store.TransactionsFile, ".5,", ".6,") }},
+		{"a score", func() { f.edit(store.AccountsFile, "0.25", "0.35") }},
+		{"a margin", func() { f.write(store.MarginFile, []byte(margin)) }},
+		{"the margin", func() { f.edit(store.MarginFile, "x,", "y,") }},
 		{"a rule", func() { rules.MinAmount = fixed.Units(100_000) }},
 		{"the banks", func() { banks = banks[:1] }},
 		{"damage", func() { f.edit(filepath.Join(Dir(""), "ledger"), "a59", "a60") }},
@@ -156,7 +157,7 @@ func TestTrainingIsTheSameFromTheCache(t *testing.T) {
 	for _, f := range earlier {
 		f.Keep(t.Context(), f.files(), inMemory(f))
 	}
-	earlier[0].edit(config.AccountsFile, ",7\n", ",9\n")
+	earlier[0].edit(store.AccountsFile, ",7\n", ",9\n")
 	want := train(inMemory)
 	if got := train(cached); got != want || !earlier[0].parsed || earlier[1].parsed {
 		t.Errorf("the same model: %v; parsed: %v and %v", got == want, earlier[0].parsed, earlier[1].parsed)
@@ -204,8 +205,8 @@ func TestPreparedIsParsedOnce(t *testing.T) {
 		"a1,alice,1.2E+15,outside,5,3,,": 2, "a1,alice,x,outside,5,Monday,,": 2, "a1,alice,x,BOB,5,3,,": 2,
 	} {
 		f := newFolder(t, 1)
-		f.edit(config.TransactionsFile, "kind\n", "kind\n"+row+"\n")
-		f.write(config.MarginFile, []byte(margin))
+		f.edit(store.TransactionsFile, "kind\n", "kind\n"+row+"\n")
+		f.write(store.MarginFile, []byte(margin))
 		passes, last := 0, 100
 		f.Progress = func(_ string, percent int) {
 			if percent <= last {
@@ -221,7 +222,7 @@ func TestPreparedIsParsedOnce(t *testing.T) {
 			continue
 		}
 		scores := make([]float64, len(p.Features.Ledger.Accounts))
-		f.write(config.AccountsFile, must(p.Features.Ledger.Rescore(f.files().Accounts, scores)))
+		f.write(store.AccountsFile, must(p.Features.Ledger.Rescore(f.files().Accounts, scores)))
 		p.Rescored(t.Context(), f.files())
 		must(f.EarlierMonth(t.Context(), f.files(), "alice"))
 		got, fresh := must(f.Ledger(f.files(), rules, "alice", banks)), must(f.files().Read(rules, "alice", banks))

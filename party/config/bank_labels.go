@@ -44,10 +44,10 @@ func LabelsOf(dir string) LabelSource {
 	record, err := store.PeekRecord(dir) // "riskprop monthly" reports a corrupt monthly.json
 	s := LabelSource{Path: record.LabelsFile, TrainOn: record.TrainOn, Monthly: true}
 	if s.Path == "" {
-		s.Path, _ = os.Readlink(filepath.Join(dir, LabelsFile)) // release 0.3.0 stored the path as a symlink
+		s.Path, _ = os.Readlink(filepath.Join(dir, store.LabelsFile)) // release 0.3.0 stored the path as a symlink
 	}
 	if err != nil || s.Path == "" {
-		return LabelSource{Path: resolveLabelFile(filepath.Join(dir, LabelsFile))}
+		return LabelSource{Path: resolveLabelFile(filepath.Join(dir, store.LabelsFile))}
 	}
 	bank, _, _ := strings.Cut(filepath.Base(dir), ".") // the folder is BANK or BANK.SESSION
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
@@ -70,7 +70,7 @@ func recordedPath(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-var labelNames = []string{LabelsFile, "labels.xlsx", "labels.parquet"}
+var labelNames = []string{store.LabelsFile, "labels.xlsx", "labels.parquet"}
 
 // labelFiles returns the files in dir that have a standard label file name, in order of preference.
 func labelFiles(dir string) (paths []string) {

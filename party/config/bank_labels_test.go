@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 const (
@@ -50,16 +51,16 @@ func TestParseLabelsFromCaseSystemExport(t *testing.T) {
 func TestFormatOfLinkedLabels(t *testing.T) {
 	bank, dir := t.TempDir(), t.TempDir()
 	for path, text := range map[string]string{
-		filepath.Join(bank, LabelsFile):      caseExport,
-		filepath.Join(bank, LabelFormatFile): caseFormat,
-		filepath.Join(dir, "monthly.json"):   "{}",
+		filepath.Join(bank, store.LabelsFile): caseExport,
+		filepath.Join(bank, LabelFormatFile):  caseFormat,
+		filepath.Join(dir, "monthly.json"):    "{}",
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	target := filepath.Join("..", filepath.Base(bank), LabelsFile)
-	if err := os.Symlink(target, filepath.Join(dir, LabelsFile)); err != nil {
+	target := filepath.Join("..", filepath.Base(bank), store.LabelsFile)
+	if err := os.Symlink(target, filepath.Join(dir, store.LabelsFile)); err != nil {
 		t.Skip(err)
 	}
 	if j, err := LabelsOf(dir).Load(); err != nil || j.Events[0].Meaning != ledger.Reported {
@@ -69,7 +70,7 @@ func TestFormatOfLinkedLabels(t *testing.T) {
 
 func TestLabelsHaveASizeLimit(t *testing.T) {
 	dir := t.TempDir()
-	path := filepath.Join(dir, LabelsFile)
+	path := filepath.Join(dir, store.LabelsFile)
 	if err := os.WriteFile(path, []byte("id,label\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

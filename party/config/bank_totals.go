@@ -11,7 +11,7 @@ import (
 	"riskprop/party/store"
 )
 
-// DecodeTotals decodes the [TotalsFile] in dir into v, like json.Unmarshal, after checking its
+// DecodeTotals decodes the [store.TotalsFile] in dir into v, like json.Unmarshal, after checking its
 // version. It is exported for "riskprop prepare", which defines the file's content.
 func DecodeTotals(dir string, v any) error { return store.DecodeTotals(dir, v) }
 
@@ -25,7 +25,7 @@ func FolderWarnings(dir string) []string {
 		return append(warnings, err.Error()+", so results may be incomplete: "+
 			"run riskprop monthly with that --month to rebuild them, or restore them from a backup")
 	}
-	path := filepath.Join(dir, TransactionsFile)
+	path := filepath.Join(dir, store.TransactionsFile)
 	totals := store.ReadTotals(filepath.Clean(dir))
 	written := writtenMoney(totals)
 	if info, err := os.Stat(path); err != nil || written <= 0 || info.Size() == totals.Written.Bytes {
@@ -38,7 +38,7 @@ func FolderWarnings(dir string) []string {
 	}
 	return append(warnings, fmt.Sprintf("%s is missing %.3g %% of the money that %s records, so it may be truncated: "+
 		"unless you removed rows on purpose, restore the file or prepare the export again",
-		path, 100*(1-money/written), TotalsFile))
+		path, 100*(1-money/written), store.TotalsFile))
 }
 
 // writtenMoney returns the total amount of the transactions file as "riskprop prepare" wrote it, or

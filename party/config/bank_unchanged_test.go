@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // A bank's files are read in several passes, so reading must fail if a file changes between them.
@@ -25,8 +26,8 @@ func TestFileChangesBetweenPasses(t *testing.T) {
 		"replaced": func(path string) error { write(path+".new", payments); return os.Rename(path+".new", path) },
 	} {
 		dir := t.TempDir()
-		write(filepath.Join(dir, AccountsFile), "id,risk_score\na,0.5\n")
-		write(filepath.Join(dir, TransactionsFile), payments)
+		write(filepath.Join(dir, store.AccountsFile), "id,risk_score\na,0.5\n")
+		write(filepath.Join(dir, store.TransactionsFile), payments)
 		files, err := ReadBank(dir)
 		if err != nil {
 			t.Fatal(err)
@@ -34,7 +35,7 @@ func TestFileChangesBetweenPasses(t *testing.T) {
 		if l, err := files.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}); err != nil || l.Len() != 1 {
 			t.Fatalf("%+v, %v", l, err)
 		}
-		if err := change(filepath.Join(dir, TransactionsFile)); err != nil {
+		if err := change(filepath.Join(dir, store.TransactionsFile)); err != nil {
 			t.Fatal(err)
 		}
 		if l, err := files.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}); err == nil {
@@ -46,7 +47,7 @@ func TestFileChangesBetweenPasses(t *testing.T) {
 // Read errors must be sticky: protocol 4 falls back to a second parser after an error, and that
 // parser must not succeed if the cause was an I/O failure.
 func TestReadErrorsAreSticky(t *testing.T) {
-	path := filepath.Join(t.TempDir(), AccountsFile)
+	path := filepath.Join(t.TempDir(), store.AccountsFile)
 	if err := os.WriteFile(path, []byte("id,risk_score\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

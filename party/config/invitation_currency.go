@@ -12,12 +12,6 @@ import (
 	"riskprop/party/store"
 )
 
-// Auxiliary files that riskprop prepare writes to a bank's data folder. They do not affect scores.
-const (
-	TotalsFile   = "totals.json"
-	AdjacentFile = "adjacent.csv" // payments with other banks dated just outside the prepared date range
-)
-
 // PreparedCurrency returns the currency of the data that riskprop prepare wrote to dir, or "" if
 // unknown.
 func PreparedCurrency(dir string) string { return store.ReadTotals(dir).Currency }

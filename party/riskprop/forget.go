@@ -214,7 +214,7 @@ func (m *Month) marginFiles(forgotten config.Forgotten) (paths []string) {
 		}
 		dirs, _ := m.files().DataFolders(month) // best effort: these files are only listed, not deleted
 		for _, dir := range dirs {
-			paths = append(paths, filepath.Join(dir, config.MarginFile), filepath.Join(dir, config.AdjacentFile))
+			paths = append(paths, filepath.Join(dir, store.MarginFile), filepath.Join(dir, store.AdjacentFile))
 		}
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { return !store.Exists(path) })

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
+	"riskprop/party/store"
 )
 
 // Unset Parameters fields must select the command's defaults, which were used to compute
@@ -264,7 +265,7 @@ func TestLocalWarnsOfIsolatedBank(t *testing.T) {
 	for name, result := range outcome.Results {
 		dir := t.TempDir()
 		check(result.Write(dir))
-		report := string(must(os.ReadFile(filepath.Join(dir, analysis.ReportFile))))
+		report := string(must(os.ReadFile(filepath.Join(dir, store.ReportFile))))
 		if got := strings.Contains(report, `id="isolated"`); got != (name == "alice") {
 			t.Errorf("the report of %s has a warning: %v", name, got)
 		}

@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"time"
 
-	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
@@ -65,7 +64,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	if w.record.Finished() && !s.Results && s.Terms.Owns(w.record.Session) {
 		w.notifier.WarnOnce("%s or %s in %s is missing, incomplete or unreadable (riskprop report says why), "+
 			"and must be recovered from the log",
-			config.ScoresFile, analysis.RunFile, w.files().RunDir(w.record.Session))
+			store.ScoresFile, store.RunFile, w.files().RunDir(w.record.Session))
 	}
 	if w.DryRun {
 		s.Mode = step.DryRun

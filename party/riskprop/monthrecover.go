@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 
-	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/store"
 	"riskprop/schema"
@@ -32,7 +31,7 @@ func (w *monthWork) recoverPrevious(ctx context.Context) {
 	}
 	if err != nil && !errors.Is(err, store.ErrLocked) {
 		w.Hooks.Notify(Warning, "cannot recover the scores of %s: %v. The next run will retry. If the log no longer "+
-			"has that month, restore its %s from a backup", month, err, config.ScoresFile)
+			"has that month, restore its %s from a backup", month, err, store.ScoresFile)
 	}
 }
 

@@ -23,10 +23,6 @@ import (
 	"riskprop/schema"
 )
 
-// unrankedFile holds the raw scores when the session's original data cannot be reloaded for
-// ranking.
-const unrankedFile = "scores-unranked.csv"
-
 // tables protects the tables that the run writes without an [analysis.Result].
 func (r *run) tables() store.Tables { return store.Tables{Warn: notify.Warn(r.Hooks)} }
 
@@ -36,7 +32,8 @@ func (r *run) tables() store.Tables { return store.Tables{Warn: notify.Warn(r.Ho
 func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) ([]disk.File, error) {
 	l, err := r.reloadLedger(propagate.Rules(manifest).WithHubLimit(done.Report.HubLimit).Itemized(), digest)
 	if err != nil {
-		unranked := disk.File{Path: filepath.Join(r.session.ID, unrankedFile), Data: ledger.FormatScores(done.Scores)}
+		path := filepath.Join(r.session.ID, store.UnrankedFile)
+		unranked := disk.File{Path: path, Data: ledger.FormatScores(done.Scores)}
 		err = fmt.Errorf("no ranks and no report were written: %w. Restore the data", err)
 		return r.tables().Guard(unranked), err
 	}
@@ -135,11 +132,11 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 		err = r.output.Write(r.tables().Guard(analysis.Unmatched(r.session.ID, l, m))...)
 	}
 	if err != nil {
-		r.Notify(Warning, "cannot write %s: %v", analysis.UnmatchedFile, err)
+		r.Notify(Warning, "cannot write %s: %v", store.UnmatchedFile, err)
 		return
 	}
 	r.Notify(Info, "No score was sent. Wrote the unmatched payments to %s",
-		r.output.Path(r.session.ID, analysis.UnmatchedFile))
+		r.output.Path(r.session.ID, store.UnmatchedFile))
 }
 
 // reportMatching records and shows how well the bank's payments match each peer's.
@@ -203,13 +200,13 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 		return fmt.Errorf("%w, then run the command again to recover the scores from the log", incomplete)
 	}
 	if r.Config.Scores != "" {
-		r.outcome.Scores = r.output.Path(r.session.ID, config.ScoresFile)
-		if unranked := r.output.Path(r.session.ID, unrankedFile); r.tables().Keep(unranked) == nil {
+		r.outcome.Scores = r.output.Path(r.session.ID, store.ScoresFile)
+		if unranked := r.output.Path(r.session.ID, store.UnrankedFile); r.tables().Keep(unranked) == nil {
 			_ = os.Remove(unranked) // usually absent, and harmless if left behind
 		}
 	}
 	if r.Config.Scores != "" && r.labels == nil { // riskprop monthly prints the report's path itself
-		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
+		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, store.ReportFile))
 	}
 	return nil
 }

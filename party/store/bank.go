@@ -119,7 +119,7 @@ func (b Bank) RunDir(session string) string { return filepath.Join(b.Scores, ses
 
 // HasScores reports whether the results of a session were written.
 func (b Bank) HasScores(session string) bool {
-	return Exists(filepath.Join(b.RunDir(session), scoresFile))
+	return Exists(filepath.Join(b.RunDir(session), ScoresFile))
 }
 
 // LocalDir returns the folder of a month's local report. It is one level deeper than the folders of

@@ -24,16 +24,16 @@ func CheckData(dir string, names ...string) error {
 	lostTotals := errors.Is(err, fs.ErrNotExist) || errors.Is(err, errInvalidTotals)
 	written := record.Written
 	if written == nil { // infer minimum sizes for releases up to 0.6.0
-		written = map[string]step.File{"accounts.csv": {Size: 1}, "transactions.csv": {Size: 1}}
+		written = map[string]step.File{AccountsFile: {Size: 1}, TransactionsFile: {Size: 1}}
 		if record.Session == "" { // these releases let a session use a shortened file
-			written["transactions.csv"] = step.File{Size: max(1, totals.Written.Bytes)}
+			written[TransactionsFile] = step.File{Size: max(1, totals.Written.Bytes)}
 		}
 		if record.Trained != nil {
-			written["reasons.csv"] = step.File{Size: 1}
+			written[ReasonsFile] = step.File{Size: 1}
 		}
 	}
 	damaged := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		if name == totalsFile {
+		if name == TotalsFile {
 			return !lostTotals
 		}
 		return !isShorter(filepath.Join(dir, name), written[name].Size)
@@ -56,7 +56,7 @@ func EditedData(dir string) (paths []string) {
 		if err != nil || recorded == nil || written.Hash == "" || info.Size() < written.Size {
 			continue
 		}
-		suspect := name == "accounts.csv" && info.ModTime().After(recorded.ModTime())
+		suspect := name == AccountsFile && info.ModTime().After(recorded.ModTime())
 		if info.Size() > written.Size || (suspect && HashFile(path) != written.Hash) {
 			paths = append(paths, path)
 		}

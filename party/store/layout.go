@@ -10,40 +10,23 @@ import (
 	"riskprop/bus/disk"
 )
 
-// UnscaledFile is a copy of accounts.csv with the scores as they were before scaling to the agreed
-// mean. It allows a month to be repeated without the original export.
-const UnscaledFile = "unscaled.csv"
-
 // layout lists the files that riskprop writes to one kind of folder. They are deleted in reverse
 // order. monthly.json or run.json is listed first, so that it still identifies the folder if the
 // deletion is interrupted.
 type layout []string
 
-const (
-	cacheFolder = ".riskprop-cache"
-	totalsFile  = "totals.json"
-	casesFile   = "cases.csv"
-	graphFile   = "cases.graphml"
-	pageFile    = "report.html"
-	localScores = "local-scores.csv"
-	localCases  = "local-cases.csv"
-	localGraph  = "local-cases.graphml"
-	localPage   = "local-report.html"
-	labelsLink  = "labels.csv" // symlink that release 0.3.0 created in each data folder
-)
-
 var (
 	// PreparedFiles lists the files that "riskprop prepare" may write, depending on the export.
-	PreparedFiles = []string{"accounts.csv", "transactions.csv", "margin.csv", "adjacent.csv", totalsFile}
+	PreparedFiles = []string{AccountsFile, TransactionsFile, MarginFile, AdjacentFile, TotalsFile}
 	// DataFiles adds the files that "riskprop monthly" may write when it sets the initial scores.
-	DataFiles = slices.Concat(PreparedFiles, []string{"reasons.csv", UnscaledFile})
+	DataFiles = slices.Concat(PreparedFiles, []string{ReasonsFile, UnscaledFile})
 
 	dataLayout  = slices.Concat(layout{recordFile}, DataFiles, layout{cacheFolder})
 	cacheLayout = layout{"ledger", "features"}
-	runLayout   = layout{runFile, checksumsFile, originalOf(scoresFile), originalOf(casesFile), scoresFile,
-		"scores-unranked.csv", "unmatched.csv", "alerts.json", "earned.json", casesFile, graphFile, pageFile}
-	localLayout = layout{runFile, checksumsFile, originalOf(localScores), originalOf(localCases), localScores,
-		"local-alerts.json", "local-earned.json", localCases, localGraph, localPage}
+	runLayout   = layout{RunFile, checksumsFile, originalOf(ScoresFile), originalOf(CasesFile), ScoresFile,
+		UnrankedFile, UnmatchedFile, FrozenFile, EarnedFile, CasesFile, GraphFile, ReportFile}
+	localLayout = layout{RunFile, checksumsFile, originalOf(localScores), originalOf(localCases), localScores,
+		localFrozen, localEarned, localCases, localGraph, localPage}
 
 	// temporary matches the temporary file names used by any release of package disk. The first
 	// submatch is the name of the file being written.
@@ -92,7 +75,8 @@ func (l layout) classify(dir string) (Item, error) {
 			item.Own = append(item.Own, cache.Own...)
 			item.Foreign = append(item.Foreign, cache.Foreign...)
 		case kind.IsRegular() && slices.Contains(l, name),
-			kind == fs.ModeSymlink && name == labelsLink && slices.Contains(l, recordFile):
+			// Release 0.3.0 created this symlink in each data folder.
+			kind == fs.ModeSymlink && name == LabelsFile && slices.Contains(l, recordFile):
 			item.Own = append(item.Own, path)
 		case kind.IsRegular() && l.hasCopy(entry.Name()):
 			item.Copies = append(item.Copies, path)

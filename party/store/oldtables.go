@@ -29,8 +29,8 @@ func (t Tables) recordedSize(path string) int64 {
 		return 0
 	}
 	// "riskprop report" replaced the cases and the page without updating the record.
-	page, err := os.Stat(filepath.Join(dir, pageFile))
-	if name == casesFile && err == nil && page.Size() != record.Results[pageFile] {
+	page, err := os.Stat(filepath.Join(dir, ReportFile))
+	if name == CasesFile && err == nil && page.Size() != record.Results[ReportFile] {
 		return 0
 	}
 	return record.Results[name]
@@ -41,9 +41,9 @@ func (t Tables) recordedSize(path string) int64 {
 func isAsOldAsItsRun(path string) bool {
 	const tolerance = 2 * time.Second // for coarse timestamps, and for folders that were copied
 	dir, name := filepath.Split(path)
-	companions := []string{graphFile, localGraph}
-	if !strings.HasSuffix(name, casesFile) { // a rebuilt report has new cases, but leaves these files
-		companions = append(companions, runFile, "alerts.json", "local-alerts.json")
+	companions := []string{GraphFile, localGraph}
+	if !strings.HasSuffix(name, CasesFile) { // a rebuilt report has new cases, but leaves these files
+		companions = append(companions, RunFile, FrozenFile, localFrozen)
 	}
 	table, err := os.Stat(path)
 	var delays []time.Duration

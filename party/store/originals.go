@@ -29,8 +29,8 @@ const originalExt = ".zst"
 // holds a stamp of each companion. It is stale once no companion matches its stamp. The cases have
 // two companions, because a graph editor may save over one.
 var companions = map[string][]string{
-	scoresFile: {runFile}, localScores: {runFile},
-	casesFile: {graphFile, pageFile}, localCases: {localGraph, localPage},
+	ScoresFile: {RunFile}, localScores: {RunFile},
+	CasesFile: {GraphFile, ReportFile}, localCases: {localGraph, localPage},
 }
 
 // originalOf returns the path of the original of the table at path.
@@ -65,7 +65,7 @@ func storedStamps(path string) (stamps []string) {
 func saveOriginal(staged, path string, siblings map[string]disk.File) error {
 	// A table is read again only beside run.json. Elsewhere, as after "riskprop report --out", an
 	// original would only hide personal data from the folder's owner.
-	if _, found := siblings[runFile]; !found && !Exists(filepath.Join(filepath.Dir(path), runFile)) {
+	if _, found := siblings[RunFile]; !found && !Exists(filepath.Join(filepath.Dir(path), RunFile)) {
 		return nil
 	}
 	var stamps []string

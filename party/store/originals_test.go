@@ -17,8 +17,8 @@ import (
 const (
 	writtenScores = "id,risk_score\n007,0.25\n008,0.125\n009,0.0625\n"
 	writtenRun    = `{"software": "new", "bank": "a", "session": "run-2026-10"}`
-	scoresPath    = runDir + scoresFile
-	casesPath     = runDir + casesFile
+	scoresPath    = runDir + ScoresFile
+	casesPath     = runDir + CasesFile
 )
 
 // resultFiles returns guarded scores, cases and their companions.
@@ -27,9 +27,9 @@ func resultFiles(tables Tables, scores, run, cases string) []disk.File {
 		_, err := io.WriteString(to, "<graph>"+cases)
 		return err
 	}
-	return tables.Guard(disk.File{Path: scoresFile, Data: []byte(scores)}, disk.File{Path: runFile, Data: []byte(run)},
-		disk.File{Path: pageFile, Data: []byte("<html>" + cases)}, disk.File{Path: casesFile, Data: []byte(cases)},
-		disk.File{Path: graphFile, Text: graph})
+	return tables.Guard(disk.File{Path: ScoresFile, Data: []byte(scores)}, disk.File{Path: RunFile, Data: []byte(run)},
+		disk.File{Path: ReportFile, Data: []byte("<html>" + cases)}, disk.File{Path: CasesFile, Data: []byte(cases)},
+		disk.File{Path: GraphFile, Text: graph})
 }
 
 func newResults(t *testing.T) Bank {
@@ -61,8 +61,8 @@ func TestChangedTablesAreReadAsWritten(t *testing.T) {
 		t.Errorf("the run is lost with its scores.csv: %v", err)
 	}
 	must(t, os.Remove(runDir+checksumsFile))
-	must(t, Write(runDir+runFile, []byte(strings.Replace(writtenRun, "{", `{"superseded_by": "again", `, 1))))
-	must(t, Write(runDir+graphFile, []byte("saved by a graph editor")))
+	must(t, Write(runDir+RunFile, []byte(strings.Replace(writtenRun, "{", `{"superseded_by": "again", `, 1))))
+	must(t, Write(runDir+GraphFile, []byte("saved by a graph editor")))
 	for path, written := range map[string]string{scoresPath: writtenScores, casesPath: writtenCases} {
 		wantTable(t, path, written, true)
 		if !HasOriginal(path) {
@@ -74,7 +74,7 @@ func TestChangedTablesAreReadAsWritten(t *testing.T) {
 // An earlier release, or a copy of the visible files, replaces a table and its companions.
 func TestStaleOriginalsAreIgnored(t *testing.T) {
 	newResults(t)
-	for _, name := range []string{scoresFile, runFile, casesFile, graphFile, pageFile} {
+	for _, name := range []string{ScoresFile, RunFile, CasesFile, GraphFile, ReportFile} {
 		must(t, Write(runDir+name, []byte("other")))
 	}
 	must(t, AddOriginals(runDir))
@@ -184,10 +184,10 @@ func TestResultsAreWrittenIfTheOriginalCannotBe(t *testing.T) {
 func TestEraseDeletesOriginals(t *testing.T) {
 	b := newResults(t)
 	// An earlier release's forget leaves only hidden files and those of the user.
-	kept := []string{"scores/mine-2026-10/" + originalOf(casesFile), "scores/mine-2026-10/" + casesFile,
-		"scores/run-2026-10-2/notes.txt", "scores/run-2026-11/" + originalOf(scoresFile)}
-	for _, path := range append([]string{"scores/run-2026-10-2/" + originalOf(scoresFile),
-		"scores/local/2026-10/" + originalOf(localCases), "scores/undated/" + originalOf(casesFile),
+	kept := []string{"scores/mine-2026-10/" + originalOf(CasesFile), "scores/mine-2026-10/" + CasesFile,
+		"scores/run-2026-10-2/notes.txt", "scores/run-2026-11/" + originalOf(ScoresFile)}
+	for _, path := range append([]string{"scores/run-2026-10-2/" + originalOf(ScoresFile),
+		"scores/local/2026-10/" + originalOf(localCases), "scores/undated/" + originalOf(CasesFile),
 		"scores/undated/" + checksumsFile}, kept...) {
 		must(t, Write(filepath.FromSlash(path), []byte("x")))
 	}

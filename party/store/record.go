@@ -13,8 +13,6 @@ import (
 	"riskprop/schema"
 )
 
-const recordFile = "monthly.json"
-
 // RecordFile returns the path of monthly.json in dir.
 func RecordFile(dir string) string { return filepath.Join(dir, recordFile) }
 

@@ -15,11 +15,7 @@ import (
 	"riskprop/bus/disk"
 )
 
-const (
-	runFile     = "run.json"
-	scoresFile  = "scores.csv"
-	localFolder = "local"
-)
+const localFolder = "local"
 
 // Run describes an entry in a bank's results folder, using the identifying fields of its run.json.
 type Run struct {
@@ -115,12 +111,12 @@ func (r *Run) decodeHeader(d *json.Decoder) error {
 }
 
 // File returns the path of run.json.
-func (r Run) File() string { return filepath.Join(r.Dir, runFile) }
+func (r Run) File() string { return filepath.Join(r.Dir, RunFile) }
 
-// Path returns the path of the named result file, adding the prefix "local-" for a local report.
+// Path returns the path of the named result file, adding [LocalPrefix] for a local report.
 func (r Run) Path(name string) string {
 	if r.Local != nil {
-		name = "local-" + name
+		name = LocalPrefix + name
 	}
 	return filepath.Join(r.Dir, name)
 }
@@ -148,7 +144,7 @@ func (r Run) Month() Month {
 // Written returns the modification time of scores.csv or, if a readable run has lost that, of its
 // original. It returns the zero time if there is no such file, as in a local report.
 func (r Run) Written() time.Time {
-	path := filepath.Join(r.Dir, scoresFile)
+	path := filepath.Join(r.Dir, ScoresFile)
 	info, err := os.Stat(path)
 	if err != nil && r.Err == nil {
 		info, err = os.Stat(originalOf(path))

@@ -115,13 +115,13 @@ func TestReplaceLocalKeepsForeignFiles(t *testing.T) {
 		dir + "run.json": run, dir + "local-cases.csv": "old", dir + "local-report.html": "old", dir + "cases.csv": "1",
 	})
 	page := disk.File{Path: "local-report.html", Data: []byte("new")}
-	must(t, b.ReplaceLocal(month, t.Logf, page, disk.File{Path: runFile, Data: []byte(run)}))
+	must(t, b.ReplaceLocal(month, t.Logf, page, disk.File{Path: RunFile, Data: []byte(run)}))
 	const edited = dir + "local-cases.kept-1.csv=old"
 	wantFiles(t, dir+"cases.csv=1", edited, dir+"local-report.html=new", dir+"run.json="+run)
 	must(t, b.ReplaceLocal(month, t.Logf))
 	wantFiles(t, dir+"cases.csv=1", edited)
 
-	must(t, Write(dir+runFile, []byte(`{"bank":"a"}`))) // as written by "riskprop alone --out"
+	must(t, Write(dir+RunFile, []byte(`{"bank":"a"}`))) // as written by "riskprop alone --out"
 	if b.ReplaceLocal(month, t.Logf, page) == nil {
 		t.Error("other results are replaced")
 	}

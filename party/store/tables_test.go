@@ -21,7 +21,7 @@ const (
 func replaceCases(t *testing.T, text string) (warnings []string) {
 	t.Helper()
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	files := Tables{Data: "data", Warn: warn}.Guard(disk.File{Path: casesFile, Data: []byte(text)})
+	files := Tables{Data: "data", Warn: warn}.Guard(disk.File{Path: CasesFile, Data: []byte(text)})
 	must(t, disk.Output{Dir: runDir}.Write(files...))
 	return warnings
 }
@@ -49,14 +49,14 @@ func TestOnlyEditedTablesAreKept(t *testing.T) {
 		}
 	}
 	for _, harmless := range []string{"", "fourth"} { // nothing, or the next version
-		must(t, Write(runDir+casesFile, []byte(harmless)))
+		must(t, Write(runDir+CasesFile, []byte(harmless)))
 		replaceCases(t, "fourth")
 	}
 	wantCopies(t)
 
 	edits := []string{"FOURTH", "fourth and a note", "four"}
 	for i, edit := range edits {
-		must(t, Write(runDir+casesFile, []byte(edit)))
+		must(t, Write(runDir+CasesFile, []byte(edit)))
 		warnings := replaceCases(t, "fourth")
 		if name := fmt.Sprintf("cases.kept-%d.csv", i+1); len(warnings) != 1 || !strings.Contains(warnings[0], name) {
 			t.Errorf("got %q, want one warning that names %s", warnings, name)
@@ -69,16 +69,16 @@ func TestOnlyEditedTablesAreKept(t *testing.T) {
 func TestInterruptedReplacementLeavesNoCopy(t *testing.T) {
 	newBank(t, map[string]string{"staged": "second"})
 	replaceCases(t, "first")
-	must(t, Tables{}.beforeRename("staged", runDir+casesFile, nil))
+	must(t, Tables{}.beforeRename("staged", runDir+CasesFile, nil))
 	replaceCases(t, "third")
 	wantCopies(t)
 }
 
 func TestFailedWriteLeavesTheEditInPlace(t *testing.T) {
-	newBank(t, map[string]string{runDir + pageFile + "/folder": ""})
+	newBank(t, map[string]string{runDir + ReportFile + "/folder": ""})
 	replaceCases(t, "first")
-	must(t, Write(runDir+casesFile, []byte("edited")))
-	files := Tables{}.Guard(disk.File{Path: casesFile, Data: []byte("second")}, disk.File{Path: pageFile})
+	must(t, Write(runDir+CasesFile, []byte("edited")))
+	files := Tables{}.Guard(disk.File{Path: CasesFile, Data: []byte("second")}, disk.File{Path: ReportFile})
 	if (disk.Output{Dir: runDir}).Write(files...) == nil {
 		t.Fatal("a folder was replaced")
 	}
@@ -112,11 +112,11 @@ func TestTablesOfEarlierReleases(t *testing.T) {
 		"a byte order mark":    {text: "\ufeff" + writtenCases, kept: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			newBank(t, map[string]string{runDir + casesFile: c.text, runDir + "cases.graphml": "graph",
-				runDir + pageFile: "page", runDir + checksumsFile: "{damaged", "data/monthly.json": c.record})
+			newBank(t, map[string]string{runDir + CasesFile: c.text, runDir + "cases.graphml": "graph",
+				runDir + ReportFile: "page", runDir + checksumsFile: "{damaged", "data/monthly.json": c.record})
 			written := time.Now().Add(-time.Hour)
 			must(t, os.Chtimes(runDir+"cases.graphml", written, written))
-			must(t, os.Chtimes(runDir+casesFile, written, written.Add(c.later)))
+			must(t, os.Chtimes(runDir+CasesFile, written, written.Add(c.later)))
 			replaceCases(t, "new")
 			if c.kept {
 				wantCopies(t, c.text)
@@ -131,12 +131,12 @@ func TestTablesOfEarlierReleases(t *testing.T) {
 func TestEditBeforeARebuildByAnEarlierRelease(t *testing.T) {
 	const edited = "id,initial_score,list\nA1,0.5,called\n"
 	for _, prefix := range []string{"", "local-"} {
-		newBank(t, map[string]string{runDir + prefix + "alerts.json": "{}", runDir + prefix + scoresFile: edited})
+		newBank(t, map[string]string{runDir + prefix + "alerts.json": "{}", runDir + prefix + ScoresFile: edited})
 		written := time.Now().Add(-time.Hour)
 		must(t, os.Chtimes(runDir+prefix+"alerts.json", written, written))
 		must(t, Write(runDir+prefix+"cases.graphml", nil))
-		must(t, Write(runDir+runFile, nil))
-		must(t, Tables{}.Keep(runDir+prefix+scoresFile))
+		must(t, Write(runDir+RunFile, nil))
+		must(t, Tables{}.Keep(runDir+prefix+ScoresFile))
 		wantCopies(t, edited)
 	}
 }
@@ -168,7 +168,7 @@ func TestEraseListsAndDeletesCopies(t *testing.T) {
 		runDir + "cases.kept-12.csv"}
 	b := newBank(t, map[string]string{
 		copies[0]: "", copies[1]: "", copies[2]: "", "data/2026-10/a/monthly.json": `{"version":1,"export":"e"}`,
-		runDir + runFile: `{"bank":"a","session":"run-2026-10"}`, runDir + checksumsFile: "{}",
+		runDir + RunFile: `{"bank":"a","session":"run-2026-10"}`, runDir + checksumsFile: "{}",
 		runDir + "mine.kept-1.csv": "1", local + "notes.txt": "2", "scores/local/2026-11/local-cases.kept-1.csv": "3",
 	})
 	items, err := b.Erase(func(m Month) bool { return m == month })

@@ -15,7 +15,7 @@ var errInvalidTotals = errors.New("is damaged, or from a later release")
 // DecodeTotals decodes the totals file in the data folder dir into v, like [json.Unmarshal]. It
 // refuses a later version, whose keys may have other meanings.
 func DecodeTotals(dir string, v any) error {
-	path := filepath.Join(dir, totalsFile)
+	path := filepath.Join(dir, TotalsFile)
 	text, err := disk.ReadText(path)
 	if err != nil {
 		return err

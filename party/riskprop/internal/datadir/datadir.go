@@ -88,7 +88,7 @@ func (f *Folders) PointToLabels(dir string, record *step.Record) error {
 		slices.Equal(record.TrainOn, f.Config.Monthly.TrainOn) && record.Alerts == f.Config.Monthly.Alerts {
 		return nil
 	}
-	old := filepath.Join(dir, config.LabelsFile)
+	old := filepath.Join(dir, store.LabelsFile)
 	if info, err := os.Lstat(old); err == nil && info.Mode().IsRegular() {
 		f.Hooks.Notify(client.Warning, "%s is no longer used and can be removed: the labels are in %s",
 			old, f.Config.Monthly.Labels)

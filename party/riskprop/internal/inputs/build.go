@@ -11,7 +11,6 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/client"
-	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/notify"
@@ -144,18 +143,18 @@ func (b *Builder) stage(month store.Month) (dir string, remove func(), err error
 }
 
 // HasModelScores reports whether the initial scores in dir come from a model.
-func HasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, config.ReasonsFile)) }
+func HasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, store.ReasonsFile)) }
 
 // copyPrepared copies the output of [Builder.prepare] between folders. If the original scores were
 // saved in store.UnscaledFile before scaling, that file becomes the copy's accounts file.
 func copyPrepared(from, to string) error {
 	accounts := filepath.Join(from, store.UnscaledFile)
 	if !store.Exists(accounts) {
-		accounts = filepath.Join(from, config.AccountsFile)
+		accounts = filepath.Join(from, store.AccountsFile)
 	}
-	files := []disk.File{copyOf(accounts, config.AccountsFile)}
+	files := []disk.File{copyOf(accounts, store.AccountsFile)}
 	for _, name := range store.PreparedFiles {
-		if path := filepath.Join(from, name); name != config.AccountsFile && store.Exists(path) {
+		if path := filepath.Join(from, name); name != store.AccountsFile && store.Exists(path) {
 			files = append(files, copyOf(path, name))
 		}
 	}
@@ -196,6 +195,6 @@ func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Re
 
 // samePayments reports whether folders a and b have identical transactions files.
 func samePayments(a, b string) bool {
-	hash := func(dir string) string { return store.HashFile(filepath.Join(dir, config.TransactionsFile)) }
+	hash := func(dir string) string { return store.HashFile(filepath.Join(dir, store.TransactionsFile)) }
 	return hash(a) == hash(b)
 }

@@ -141,7 +141,7 @@ func (e *Exports) contentDigest(month store.Month, dataDir string, record step.R
 	if record.Files != "" {
 		return digest, digest == record.Files
 	}
-	data, err := os.Stat(filepath.Join(dataDir, config.TransactionsFile))
+	data, err := os.Stat(filepath.Join(dataDir, store.TransactionsFile))
 	newer := func(f export.File) bool { return f.ModTime.After(data.ModTime()) }
 	return digest, err == nil && !slices.ContainsFunc(files, newer)
 }

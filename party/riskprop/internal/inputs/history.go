@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/datadir"
@@ -19,7 +18,7 @@ import (
 // usable month in month.History(), or "" if there is none.
 func (b *Builder) baseline(ctx context.Context, month store.Month) (string, error) {
 	for _, earlier := range month.History() {
-		dir, err := b.earlierFolder(ctx, earlier, config.AccountsFile, config.TotalsFile)
+		dir, err := b.earlierFolder(ctx, earlier, store.AccountsFile, store.TotalsFile)
 		// If month is itself an earlier month, skip baselines that cannot be prepared, so that an
 		// old export format cannot block b.Month.
 		if err != nil && month != b.Month && ctx.Err() == nil {

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"riskprop/party/client"
-	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/human"
 	"riskprop/party/month/alarm"
@@ -52,7 +51,7 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 		return findings{}, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot prepare the export of %s: %w", month, err))
 	}
 	dir := filepath.Join(out, c.Name)
-	if store.Exists(filepath.Join(dir, config.LabelsFile)) {
+	if store.Exists(filepath.Join(dir, store.LabelsFile)) {
 		return findings{}, fmt.Errorf("%s maps a label column, which riskprop monthly does not read: remove it, "+
 			"and put the labels in %s", c.Monthly.Mapping, c.Monthly.Labels)
 	}
@@ -89,7 +88,7 @@ func (b *Builder) hasRunWithout(a alarm.Alarm, month store.Month, dir string) bo
 		return err == nil // the run's data were lost, so there is nothing to compare with
 	}
 	_, sameFiles := b.Exports.contentDigest(month, stored, old)
-	damaged := store.CheckData(stored, config.TransactionsFile) != nil
+	damaged := store.CheckData(stored, store.TransactionsFile) != nil
 	return sameFiles && (damaged || samePayments(dir, stored)) && !slices.Contains(old.Alarms, a)
 }
 

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"riskprop/bus/disk"
-	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/store"
@@ -19,7 +18,7 @@ func describeFiles(dir string) map[string]step.File {
 	files := make(map[string]step.File)
 	for _, name := range store.DataFiles {
 		path := filepath.Join(dir, name)
-		if info, err := os.Stat(path); err == nil && name != config.TotalsFile {
+		if info, err := os.Stat(path); err == nil && name != store.TotalsFile {
 			files[name] = step.File{Size: info.Size(), Hash: store.HashFile(path)}
 		}
 	}
@@ -72,7 +71,7 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 		return err
 	}
 	fresh := filepath.Join(stage, b.Config.Name)
-	if s != nil && store.CheckData(dir, config.AccountsFile, config.ReasonsFile, store.UnscaledFile) != nil {
+	if s != nil && store.CheckData(dir, store.AccountsFile, store.ReasonsFile, store.UnscaledFile) != nil {
 		if err := s.score(ctx, fresh, new(step.Record)); err != nil {
 			return cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails(month)))
 		}
@@ -88,8 +87,8 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 		compared, want := name, record.Written[name].Hash
 		// No session reads the totals, and they also depend on the previous month. They only have
 		// to describe the same payments.
-		if name == config.TotalsFile {
-			compared = config.TransactionsFile
+		if name == store.TotalsFile {
+			compared = store.TransactionsFile
 			want = cmp.Or(record.Written[compared].Hash, store.HashFile(filepath.Join(dir, compared)))
 		}
 		if want != "" && store.HashFile(filepath.Join(fresh, compared)) == want {

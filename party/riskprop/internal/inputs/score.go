@@ -100,9 +100,9 @@ func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 	}
 	out := disk.Output{Dir: dir, Private: true}
 	if reasons == nil {
-		err = out.Write(copyOf(out.Path(config.AccountsFile), store.UnscaledFile))
+		err = out.Write(copyOf(out.Path(store.AccountsFile), store.UnscaledFile))
 	} else {
-		err = out.Write(disk.File{Path: config.ReasonsFile, Data: reasons})
+		err = out.Write(disk.File{Path: store.ReasonsFile, Data: reasons})
 	}
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 	if mean > 0 {
 		s.Notifier.Notify(client.Info, "Scaled the initial scores of %s to the agreed mean of %v.", s.Month, mean)
 	}
-	return out.Write(disk.File{Path: config.AccountsFile, Data: accounts})
+	return out.Write(disk.File{Path: store.AccountsFile, Data: accounts})
 }
 
 // learn trains a model and scores the current month's accounts. It sets record.Trained to the
@@ -268,7 +268,7 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 		if !concerned[string(name)] {
 			continue
 		}
-		dir, err := s.earlierFolder(ctx, name, config.AccountsFile, config.TransactionsFile)
+		dir, err := s.earlierFolder(ctx, name, store.AccountsFile, store.TransactionsFile)
 		if err != nil {
 			return nil, err
 		}

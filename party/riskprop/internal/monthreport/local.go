@@ -77,7 +77,7 @@ func (w *Writer) refreshLocal(month store.Month, free func()) {
 func (l *Local) Update(reason string, free func()) {
 	data := l.writer.Config.Store().DataDir(l.month)
 	record, _ := store.ReadRecord(data) // the monthly loop also reads this record and reports errors
-	prepared, err := os.Stat(filepath.Join(data, config.AccountsFile))
+	prepared, err := os.Stat(filepath.Join(data, store.AccountsFile))
 	// Do nothing unless the month has terms and its data are ready for a session.
 	if err != nil || record.Training == "" || l.terms.Consortium == nil {
 		return

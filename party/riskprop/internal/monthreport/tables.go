@@ -7,7 +7,6 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/client"
-	"riskprop/party/config"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/store"
 )
@@ -51,7 +50,7 @@ func (w *Writer) MendTables(current store.Month) {
 // restoreScores replaces the scores.csv of month's run by its original if it is cut short or
 // unusable. riskprop does not need the file, but people and other programs read it.
 func (w *Writer) restoreScores(month store.Month, run store.Run) error {
-	path := run.Path(config.ScoresFile)
+	path := run.Path(store.ScoresFile)
 	if !w.mayHaveChanged(month, run) {
 		return nil
 	}

@@ -20,7 +20,7 @@ type testBank struct {
 func newTestBank(t testing.TB) testBank {
 	dir := t.TempDir()
 	return testBank{t, &config.Party{Name: "alice", State: dir, Data: filepath.Join(dir, "MONTH"),
-		Monthly: &config.Monthly{Labels: filepath.Join(dir, config.LabelsFile)}}}
+		Monthly: &config.Monthly{Labels: filepath.Join(dir, store.LabelsFile)}}}
 }
 
 func (b testBank) write(path, text string) {

@@ -35,7 +35,7 @@ func TestVersionsOfTheLabels(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		bank := &config.Party{Name: "alice", State: dir, Data: filepath.Join(dir, "MONTH"),
-			Monthly: &config.Monthly{Labels: filepath.Join(dir, config.LabelsFile)}}
+			Monthly: &config.Monthly{Labels: filepath.Join(dir, store.LabelsFile)}}
 		call := func() State { return NewReader(bank, "2025-02", false, new(notify.Notifier), nil).Read().State }
 		last := step.Record{Export: "x", Trained: map[string]int{"2025-01": c.trained}}
 		if err := store.WriteRecord(bank.Store().DataDir("2025-01"), last); err != nil {

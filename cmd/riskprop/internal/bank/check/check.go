@@ -26,6 +26,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -194,14 +195,14 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 		return o.banksFromConfig(members, t)
 	}
 	dir := string(o.Data)
-	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, store.AccountsFile)); err == nil {
 		name, err := folders.Name(dir)
 		return []bank{{name: name, folder: dir}}, members, err
 	}
-	found, err := filepath.Glob(filepath.Join(dir, "*", config.AccountsFile))
+	found, err := filepath.Glob(filepath.Join(dir, "*", store.AccountsFile))
 	if err != nil || len(found) == 0 {
 		return nil, nil, fmt.Errorf("%s has no %s, nor do its subfolders: pass a bank's data folder",
-			o.Data, config.AccountsFile)
+			o.Data, store.AccountsFile)
 	}
 	for _, path := range found {
 		name, err := folders.Name(filepath.Dir(path))

@@ -19,6 +19,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/store"
 )
 
 // checkConfiguration reads the party's configuration, which the remaining checks need.
@@ -98,7 +99,7 @@ func (c *checker) checkKnown(id *config.Identity) bool {
 // checkData validates the bank's accounts and transactions.
 func (c *checker) checkData() {
 	const remedy = "set data in the configuration to the folder with " +
-		config.AccountsFile + " and " + config.TransactionsFile
+		store.AccountsFile + " and " + store.TransactionsFile
 	if c.party.Data == "" {
 		c.fail("data", remedy, "no folder is configured")
 		return

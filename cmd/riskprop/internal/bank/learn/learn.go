@@ -19,6 +19,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // Options holds the flags of the learn command.
@@ -113,9 +114,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 
 // bankFiles returns the names of the standard files in a bank's folder.
 func bankFiles() []string {
-	return []string{config.AccountsFile, config.TransactionsFile, config.MarginFile, config.LabelsFile,
-		config.LabelFormatFile, config.ReasonsFile, config.TotalsFile, config.AdjacentFile,
-		config.WeakModelFile, "labels.xlsx", "labels.parquet"}
+	return []string{store.AccountsFile, store.TransactionsFile, store.MarginFile, store.LabelsFile,
+		config.LabelFormatFile, store.ReasonsFile, store.TotalsFile, store.AdjacentFile,
+		store.WeakModelFile, "labels.xlsx", "labels.parquet"}
 }
 
 func (o Options) path(name string) string { return filepath.Join(string(o.Out), name) }
@@ -127,7 +128,7 @@ func (o Options) checkOutputs(out disk.Output) error {
 		if err := folders.Unused(string(o.Out)); err != nil {
 			return err
 		}
-		paths = append(paths, o.path(config.AccountsFile))
+		paths = append(paths, o.path(store.AccountsFile))
 	}
 	for _, path := range []string{o.Features, o.SaveModel, o.SaveExperience} {
 		switch {
@@ -200,9 +201,9 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)}}
+	files := []disk.File{{Path: j.path(store.TransactionsFile), Text: copyOf(j.input.Transactions)}}
 	if reasons != nil {
-		files = append(files, disk.File{Path: j.path(config.ReasonsFile), Data: reasons})
+		files = append(files, disk.File{Path: j.path(store.ReasonsFile), Data: reasons})
 	}
 	if m := s.Model; m != nil && m.Reported > 0 { // experience alone has no measured quality
 		files = append(files, folders.WeakModelFiles(string(j.Out), m.Quality)...)
@@ -214,7 +215,7 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 		}
 		name := "labels" + filepath.Ext(labels.Name)
 		if !slices.Contains(bankFiles(), name) {
-			name = config.LabelsFile
+			name = store.LabelsFile
 		}
 		files = append(files, disk.File{Path: j.path(name), Data: labels.Data})
 		if format.Data != nil {
@@ -222,7 +223,7 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 		}
 	}
 	if j.input.Margin != nil {
-		files = append(files, disk.File{Path: j.path(config.MarginFile), Text: copyOf(j.input.Margin)})
+		files = append(files, disk.File{Path: j.path(store.MarginFile), Text: copyOf(j.input.Margin)})
 	}
 	entries, err := os.ReadDir(string(j.Data))
 	if err != nil {
@@ -230,7 +231,7 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	}
 	var others []string // unrecognized files; not copied, since they may hold keys or results
 	for _, e := range entries {
-		if e.Name() == config.TotalsFile || e.Name() == config.AdjacentFile {
+		if e.Name() == store.TotalsFile || e.Name() == store.AdjacentFile {
 			data, err := disk.ReadText(filepath.Join(string(j.Data), e.Name()))
 			if err != nil {
 				return nil, err
@@ -246,7 +247,7 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	}
 	// The accounts file is renamed into place last, so that a folder left incomplete by a crash is
 	// rejected.
-	return append(files, disk.File{Path: j.path(config.AccountsFile), Data: accounts}), nil
+	return append(files, disk.File{Path: j.path(store.AccountsFile), Data: accounts}), nil
 }
 
 // copyOf returns a function that copies the content of f to a writer.

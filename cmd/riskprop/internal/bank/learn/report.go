@@ -7,11 +7,11 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // report is the command's JSON output.
@@ -170,6 +170,6 @@ func (m *model) say(u *ui.UI) {
 	folders.WarnOfChance(u, m.Quality, "the model")
 	if len(slices.DeleteFunc(slices.Collect(maps.Keys(m.Trained)), tabular.Reports)) > 0 {
 		u.Warn("accounts selected by --train-on score 1 and count as found when a ranking is evaluated: "+
-			"in %s, label them %s to exclude them", config.LabelsFile, ledger.Reported)
+			"in %s, label them %s to exclude them", store.LabelsFile, ledger.Reported)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // job holds the options, UI and loaded inputs of one invocation.
@@ -169,7 +170,7 @@ func (j *job) pipeline() learn.Pipeline {
 func (j *job) warnOfScores(s *learn.Scoring) {
 	if s.Model == nil {
 		j.Warn("no model was trained, so the scores in %s are scaled instead: %v",
-			config.AccountsFile, j.advise(s.TooFew))
+			store.AccountsFile, j.advise(s.TooFew))
 	}
 	replaced := s.Model != nil || len(s.Reported) > 0
 	if j.Out != "" && replaced && !j.HideReports && j.features.Ledger.HasPrivate() {

@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 const sentInvitation = "operator/invitation.txt"
@@ -142,7 +143,7 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 	// "riskprop check" bases its estimates on the given month's members and threshold.
 	keyBytes := func(month string) string {
 		dir := "alice/data/" + month + "/alice/"
-		for _, file := range []string{config.AccountsFile, config.TransactionsFile} {
+		for _, file := range []string{store.AccountsFile, store.TransactionsFile} {
 			l.write(dir+file, fileText(t, "../../../testdata/releases/v0.3.0/invited/alice/data/2025-01/alice/"+file))
 		}
 		got := l.runAs("alice", "check", "--json", "--session", l.path(sentInvitation)+"@"+month)

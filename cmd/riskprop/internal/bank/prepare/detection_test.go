@@ -23,6 +23,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
+	"riskprop/party/store"
 )
 
 var fullDetection = flag.Bool("full-detection", false,
@@ -134,7 +135,7 @@ func TestDetectionWithRealBooks(t *testing.T) {
 		t.Chdir(t.TempDir())
 		clitest.MustRun(t, "gen", "--labelled", "--accounts", fmt.Sprint(accounts), "--seed", fmt.Sprint(seed), "--out", "gen")
 		labels := make(map[string]string)
-		for _, rows := range generated(t, config.LabelsFile) {
+		for _, rows := range generated(t, store.LabelsFile) {
 			for _, row := range rows {
 				labels[row[0]] = row[1]
 			}
@@ -178,7 +179,8 @@ func generated(t *testing.T, name string) map[string][][]string {
 // prepareBooks gives the generated payments random dates, applies the scenario book, and runs
 // prepare on each bank's export.
 func prepareBooks(t *testing.T, dir string, book scenario, labels map[string]string, seed uint64) {
-	rows, exports, random := generated(t, config.TransactionsFile), make(map[string][]booking), rand.New(rand.NewPCG(seed, 0))
+	rows := generated(t, store.TransactionsFile)
+	exports, random := make(map[string][]booking), rand.New(rand.NewPCG(seed, 0))
 	for _, bank := range slices.Sorted(maps.Keys(rows)) {
 		for _, row := range rows[bank] {
 			amount, err := strconv.ParseFloat(row[4], 64)
@@ -206,7 +208,7 @@ time: {layout: YYYY-MM-DD, period: month, start: 2026-02-01, end: 2026-02-28}
 			text = fmt.Appendf(text, "%s,%s,%s,%s,%.2f,%s,%s\n", b.payer, b.payerBank, b.payee, b.payeeBank, b.amount, date, b.kind)
 		}
 		clitest.Check(t, os.WriteFile("export.csv", []byte(string(text)), 0o600))
-		customers := filepath.Join("gen", bank, config.AccountsFile)
+		customers := filepath.Join("gen", bank, store.AccountsFile)
 		clitest.MustRun(t, "prepare", "--map", "map.yaml", "--bank", bank, "--out", dir, "export.csv", customers)
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/convert"
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // training describes the outcome of --learn at one bank.
@@ -83,7 +83,7 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.
 		return nil, err
 	}
 	files := append(folders.WeakModelFiles("", scoring.Model.Quality),
-		disk.File{Path: config.ReasonsFile, Data: reasons}, disk.File{Path: config.AccountsFile, Data: accounts})
+		disk.File{Path: store.ReasonsFile, Data: reasons}, disk.File{Path: store.AccountsFile, Data: accounts})
 	return new(scoring.Model.Quality), disk.Output{Dir: dir, Private: true}.Write(files...)
 }
 

@@ -18,7 +18,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 // writeTrial writes payments.csv, mapping.yaml and list.csv into a new working directory. Each of
@@ -117,9 +117,9 @@ func TestLearnEqualsLearningByHand(t *testing.T) {
 			for i := range 6 {
 				labels += fmt.Sprint(bank, i, ",reported\n")
 			}
-			writeText(t, filepath.Join("bare", bank, config.LabelsFile), labels)
+			writeText(t, filepath.Join("bare", bank, store.LabelsFile), labels)
 			clitest.MustRun(t, "learn", "--data", "bare/"+bank, "--out", dir)
-			want = slices.Sorted(slices.Values(append(want, config.ReasonsFile)))
+			want = slices.Sorted(slices.Values(append(want, store.ReasonsFile)))
 		}
 		if names := entries(t, "new/data/"+bank); !slices.Equal(names, want) {
 			t.Errorf("%s has %q, want %q", bank, names, want)
@@ -328,7 +328,7 @@ func TestOneModelForMadeUpBanks(t *testing.T) {
 			clitest.MustRun(t, strings.Fields(commands[1][1])...)
 			bank := entries(t, "alone")[0]
 			if summary.Banks[bank].Accounts != 90 || summary.Models[bank].Suspects != c.suspects ||
-				!slices.Contains(entries(t, "mydata2/"+bank), config.ReasonsFile) {
+				!slices.Contains(entries(t, "mydata2/"+bank), store.ReasonsFile) {
 				t.Errorf("%s has no model of all accounts: %+v", bank, got)
 			}
 		})

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -75,7 +76,7 @@ func otherBanks(dir string, r *convert.Result) (names []string) {
 	for _, entry := range entries {
 		name := entry.Name()
 		isNew := slices.ContainsFunc(r.Folders, func(f convert.Folder) bool { return f.Bank == name })
-		if _, err := os.Stat(filepath.Join(dir, name, config.AccountsFile)); err == nil && !isNew {
+		if _, err := os.Stat(filepath.Join(dir, name, store.AccountsFile)); err == nil && !isNew {
 			names = append(names, name)
 		}
 	}

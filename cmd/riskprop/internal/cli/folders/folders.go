@@ -22,6 +22,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 	"riskprop/party/riskprop"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -40,7 +41,7 @@ func Find(dir string) (string, Banks, error) {
 	if dir == "" {
 		return "the built-in example", inMemoryBanks("exampledata", exampledata.Folders()), nil
 	}
-	if info, err := os.Stat(dir); err == nil && !info.IsDir() && info.Name() != config.AccountsFile {
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() && info.Name() != store.AccountsFile {
 		return "", nil, fmt.Errorf("%s is a file, not a folder: to convert a table of payments, "+
 			"start with riskprop prepare --suggest %s", dir, human.ShellWord(dir))
 	}
@@ -76,7 +77,7 @@ func Find(dir string) (string, Banks, error) {
 	}
 	if len(banks) == 0 {
 		return "", nil, fmt.Errorf("%s contains no bank folders: each bank needs a folder with %s and %s, "+
-			"which riskprop prepare creates from your tables", dir, config.AccountsFile, config.TransactionsFile)
+			"which riskprop prepare creates from your tables", dir, store.AccountsFile, store.TransactionsFile)
 	}
 	if n := len(banks); n < schema.MinMembers || n > schema.MaxMembers {
 		advice := ""
@@ -93,7 +94,7 @@ func Find(dir string) (string, Banks, error) {
 // singleBank returns dir if dir is itself a bank's folder. If dir contains exactly one bank folder,
 // it returns that folder. Otherwise it returns "".
 func singleBank(dir string, banks Banks) string {
-	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil && len(banks) < schema.MinMembers {
+	if _, err := os.Stat(filepath.Join(dir, store.AccountsFile)); err == nil && len(banks) < schema.MinMembers {
 		return dir
 	}
 	if names := slices.Collect(maps.Keys(banks)); len(names) == 1 {
@@ -121,8 +122,8 @@ func inMemoryBanks(root string, folders []exampledata.Folder) Banks {
 	banks := make(Banks)
 	for _, f := range folders {
 		banks[f.Bank] = ledger.Files{
-			Accounts:     ledger.File{Name: filepath.Join(root, f.Bank, config.AccountsFile), Data: f.Accounts},
-			Transactions: ledger.File{Name: filepath.Join(root, f.Bank, config.TransactionsFile), Data: f.Transactions},
+			Accounts:     ledger.File{Name: filepath.Join(root, f.Bank, store.AccountsFile), Data: f.Accounts},
+			Transactions: ledger.File{Name: filepath.Join(root, f.Bank, store.TransactionsFile), Data: f.Transactions},
 		}
 	}
 	return banks
@@ -293,10 +294,10 @@ func WriteMonths(dir string, months []exampledata.Month) error {
 
 func files(parent string, folders []exampledata.Folder) (list []disk.File) {
 	for _, f := range folders {
-		list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, config.AccountsFile), Data: f.Accounts},
-			disk.File{Path: filepath.Join(parent, f.Bank, config.TransactionsFile), Data: f.Transactions})
+		list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, store.AccountsFile), Data: f.Accounts},
+			disk.File{Path: filepath.Join(parent, f.Bank, store.TransactionsFile), Data: f.Transactions})
 		if f.Labels != nil {
-			list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, config.LabelsFile), Data: f.Labels})
+			list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, store.LabelsFile), Data: f.Labels})
 		}
 	}
 	return list

@@ -7,8 +7,8 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/config"
 	"riskprop/party/learn"
+	"riskprop/party/store"
 )
 
 // isWeak reports whether a model of quality q ranks hardly better than chance.
@@ -29,5 +29,5 @@ func WeakModelFiles(dir string, q learn.Quality) []disk.File {
 		return nil
 	}
 	text := func(w io.Writer) error { return json.NewEncoder(w).Encode(q) }
-	return []disk.File{{Path: filepath.Join(dir, config.WeakModelFile), Text: text}}
+	return []disk.File{{Path: filepath.Join(dir, store.WeakModelFile), Text: text}}
 }

@@ -198,8 +198,8 @@ func (p *paymentParser) draft(old piece) piece {
 			continue
 		}
 		next.drafts = append(next.drafts, rowDraft{
-			parsedRow: p.parsed, line: next.lines - 1, size: len(line), cells: store(&next.cells, p.row.Row),
-			counters: store(&next.counters, p.row.counters), mentions: store(&next.mentions, p.parties.mentions),
+			parsedRow: p.parsed, line: next.lines - 1, size: len(line), cells: keepIn(&next.cells, p.row.Row),
+			counters: keepIn(&next.counters, p.row.counters), mentions: keepIn(&next.mentions, p.parties.mentions),
 		})
 	}
 	return *next
@@ -254,9 +254,9 @@ func (d *rowDraft) resolve() {
 	d.mentions = nil
 }
 
-// store appends list to *memory and returns the copy. Sharing one buffer avoids an allocation per
+// keepIn appends list to *memory and returns the copy. Sharing one buffer avoids an allocation per
 // row.
-func store[T any](memory *[]T, list []T) []T {
+func keepIn[T any](memory *[]T, list []T) []T {
 	from := len(*memory)
 	*memory = append(*memory, list...)
 	return slices.Clip((*memory)[from:])

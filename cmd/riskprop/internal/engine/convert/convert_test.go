@@ -20,6 +20,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/preset"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the presets come to anew")
@@ -484,7 +485,7 @@ func TestPresets(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, path := range written {
-				if filepath.Base(path) == config.TotalsFile {
+				if filepath.Base(path) == store.TotalsFile {
 					checkTotals(t, filepath.Dir(path))
 					continue
 				}

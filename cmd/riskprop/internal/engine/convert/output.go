@@ -20,6 +20,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/parallel"
+	"riskprop/party/store"
 )
 
 // noPayer is the placeholder account id for an unknown payer.
@@ -62,22 +63,22 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 		add := func(file string, text func(io.Writer) error) {
 			list = append(list, disk.File{Path: filepath.Join(name, file), Text: text})
 		}
-		add(config.AccountsFile, func(w io.Writer) error { return f.writeAccounts(w, bank) })
-		add(config.TransactionsFile, func(w io.Writer) error {
+		add(store.AccountsFile, func(w io.Writer) error { return f.writeAccounts(w, bank) })
+		add(store.TransactionsFile, func(w io.Writer) error {
 			counted := countingWriter{w, &records[i].Written.Bytes} // the totals file, written next, records the size
 			return f.writePayments(counted, bank, f.sums.payments, f.sums.daily, step.report)
 		})
-		add(config.TotalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(records[i]) })
+		add(store.TotalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(records[i]) })
 		if slices.ContainsFunc(f.sums.margin, func(p payment) bool { return f.accounts.involves(p, bank) }) {
-			add(config.MarginFile, func(w io.Writer) error {
+			add(store.MarginFile, func(w io.Writer) error {
 				return f.writePayments(w, bank, f.sums.margin, false, nil)
 			})
 		}
 		if f.withAdjacent { // written even if empty, since "riskprop request read" looks for this file
-			add(config.AdjacentFile, func(w io.Writer) error { return f.writeAdjacent(w, bank) })
+			add(store.AdjacentFile, func(w io.Writer) error { return f.writeAdjacent(w, bank) })
 		}
 		if f.withLabels {
-			add(config.LabelsFile, func(w io.Writer) error { return f.writeLabels(w, bank) })
+			add(store.LabelsFile, func(w io.Writer) error { return f.writeLabels(w, bank) })
 		}
 	}
 	return disk.Output{Dir: dir, Private: true}.Write(list...)

@@ -17,6 +17,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // Alarm describes a suspicious result of comparing an export with last month's, usually a large
@@ -62,9 +63,9 @@ func readPrevious(dir string) (*Record, *index, error) {
 		return nil, nil, err
 	}
 	if r.Version != 1 || len(r.Daily) == 0 || len(r.Figures) == 0 {
-		return nil, nil, fmt.Errorf("%s is damaged", filepath.Join(dir, config.TotalsFile))
+		return nil, nil, fmt.Errorf("%s is damaged", filepath.Join(dir, store.TotalsFile))
 	}
-	t, err := tables.Open(filepath.Join(dir, config.AccountsFile), tables.Options{})
+	t, err := tables.Open(filepath.Join(dir, store.AccountsFile), tables.Options{})
 	if err != nil {
 		return nil, nil, err
 	}

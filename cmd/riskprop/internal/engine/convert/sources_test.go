@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 // files maps paths to table contents. @A is replaced by one of the bank's accounts, and @B by an
@@ -55,7 +56,7 @@ func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o 
 	write(t, "map.yaml", mapping)
 	o = runWith(t, Options{Map: "map.yaml", Bank: "a", Banks: 1, Days: true, Out: flags.Folder(dir + ".out"),
 		Previous: previous, Files: []string{dir}})
-	if data, err := os.ReadFile(dir + ".out/a/" + config.TotalsFile); err == nil {
+	if data, err := os.ReadFile(dir + ".out/a/" + store.TotalsFile); err == nil {
 		o.err = json.Unmarshal(data, &r)
 	}
 	return o, r

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/engine/convert"
-	"riskprop/party/config"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 func parseRat(t *testing.T, text string) *big.Rat {
@@ -30,7 +30,7 @@ func parseRat(t *testing.T, text string) *big.Rat {
 // (kept, netted and so on) add up to the totals read.
 func checkTotals(t *testing.T, dir string) *convert.Record {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(dir, config.TotalsFile))
+	data, err := os.ReadFile(filepath.Join(dir, store.TotalsFile))
 	if err != nil {
 		t.Fatal(err)
 	}

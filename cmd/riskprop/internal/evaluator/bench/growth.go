@@ -9,6 +9,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 const (
@@ -48,8 +49,8 @@ func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 
 // readCPU reads bank's data the given number of times and returns the total CPU seconds.
 func (o *Options) readCPU(ctx context.Context, bank exampledata.Folder, times int) (float64, error) {
-	files := ledger.Files{Accounts: ledger.File{Name: config.AccountsFile, Data: bank.Accounts},
-		Transactions: ledger.File{Name: config.TransactionsFile, Data: bank.Transactions}}
+	files := ledger.Files{Accounts: ledger.File{Name: store.AccountsFile, Data: bank.Accounts},
+		Transactions: ledger.File{Name: store.TransactionsFile, Data: bank.Transactions}}
 	spent := 0.0
 	for range times {
 		debug.FreeOSMemory() // make every read incur page faults, as in a new process

@@ -11,8 +11,8 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/internal/cluster"
-	"riskprop/party/config"
 	"riskprop/party/riskprop"
+	"riskprop/party/store"
 )
 
 const (
@@ -101,7 +101,7 @@ func (m *monthRunner) writeInputs(ctx context.Context, month int) error {
 			}
 		}
 	}
-	return os.WriteFile(m.path(config.LabelsFile), m.labels(month, 0), 0o600)
+	return os.WriteFile(m.path(store.LabelsFile), m.labels(month, 0), 0o600)
 }
 
 // monthly runs riskprop monthly at every bank and returns the measured bank's costs.
@@ -148,7 +148,7 @@ func (m *monthRunner) measureCommands(ctx context.Context, month int, r *monthRe
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(m.path(config.LabelsFile), m.labels(month, 1), 0o600); err != nil {
+	if err := os.WriteFile(m.path(store.LabelsFile), m.labels(month, 1), 0o600); err != nil {
 		return err
 	}
 	if r.Label, err = run("monthly"); err != nil {

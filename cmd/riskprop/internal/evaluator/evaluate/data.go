@@ -17,6 +17,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // data is a payment network with labelled launderers. All slices are in order of bank name.
@@ -199,7 +200,7 @@ func (o Options) readData(u *ui.UI) (*data, error) {
 	o.drawReports(u, d, dir)
 	if !d.hasTargets() {
 		return nil, fmt.Errorf("no %s in %s lists an unreported launderer: there is nothing to measure",
-			config.LabelsFile, dir)
+			store.LabelsFile, dir)
 	}
 	if !d.hasScores() {
 		d.marked = true
@@ -208,7 +209,7 @@ func (o Options) readData(u *ui.UI) (*data, error) {
 			return nil, fmt.Errorf(
 				"all initial scores in %s are 0, so there is nothing to propagate: "+
 					"add scores to %s, or use --reported 0.33 to give some launderers a score of 1",
-				dir, config.AccountsFile)
+				dir, store.AccountsFile)
 		}
 		u.Note("all initial scores are 0, so reported accounts start with a score of 1")
 	}
@@ -231,7 +232,7 @@ func readLabels(u *ui.UI, l *ledger.Ledger, source config.LabelSource) (own ledg
 			delete(own.ByID, id)
 		default:
 			return own, fmt.Errorf("%s: account %s is not in %s: fix the id, or remove the line",
-				source.Path, human.Printable(id), config.AccountsFile)
+				source.Path, human.Printable(id), store.AccountsFile)
 		}
 	}
 	maps.DeleteFunc(own.Words, func(id, _ string) bool {

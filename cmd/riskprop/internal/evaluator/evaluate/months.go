@@ -20,6 +20,7 @@ import (
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // month holds one month of a multi-month evaluation. All slices are in order of bank name.
@@ -88,7 +89,7 @@ func (o Options) generateMonths(ctx context.Context, i int) ([]*month, error) {
 // monthFolders returns the sorted names of the month folders in --data that contain bank data.
 func (o Options) monthFolders() (names []string) {
 	// Glob cannot fail: the pattern is valid, and unreadable folders yield no matches.
-	files, _ := fs.Glob(os.DirFS(string(o.Data)), "[0-9][0-9][0-9][0-9]-[0-9]*/*/"+config.AccountsFile)
+	files, _ := fs.Glob(os.DirFS(string(o.Data)), "[0-9][0-9][0-9][0-9]-[0-9]*/*/"+store.AccountsFile)
 	for _, file := range files {
 		names = append(names, path.Dir(path.Dir(file)))
 	}
@@ -100,7 +101,7 @@ func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err
 	names := o.monthFolders()
 	if need := max(2, o.Months); len(names) < need {
 		return nil, fmt.Errorf("%s has %d of the %d months needed: add a folder per month, such as 2026-01/BANK/%s",
-			o.Data, len(names), need, config.AccountsFile)
+			o.Data, len(names), need, store.AccountsFile)
 	}
 	launderers, err := os.Open(filepath.Join(string(o.Data), folders.LaunderersFile))
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // AloneOptions holds the flags of the alone command.
@@ -64,9 +65,9 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 		u.Say("Edges excluded for being below the minimum amount of %s: %d.",
 			parameters.MinAmount, result.Run.LeftOut.Small)
 	}
-	u.Say("Wrote %s", out.Path(bank, config.ScoresFile))
-	u.Say("Wrote %s: open it in a browser", out.Path(bank, analysis.ReportFile))
-	return u.Report(map[string]any{"run": result.Run, "top": top, "scores": out.Path(bank, config.ScoresFile)})
+	u.Say("Wrote %s", out.Path(bank, store.ScoresFile))
+	u.Say("Wrote %s: open it in a browser", out.Path(bank, store.ReportFile))
+	return u.Report(map[string]any{"run": result.Run, "top": top, "scores": out.Path(bank, store.ScoresFile)})
 }
 
 // parameters returns the model parameters. It validates the method, minimum amount and hub limit as
@@ -184,7 +185,7 @@ func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 	}
 	if l.Periods() > 2*used+1 {
 		u.Warn("%s: the last period is %d, but payments occur in only %s: number the periods 0, 1, 2, …",
-			config.TransactionsFile, l.Periods()-1, human.Count(used, "period"))
+			store.TransactionsFile, l.Periods()-1, human.Count(used, "period"))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
 	"riskprop/party/human"
+	"riskprop/party/store"
 )
 
 // ExplainOptions holds the flags and arguments of the explain command.
@@ -56,11 +57,11 @@ func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 	account, ok := r.Find(o.ID)
 	if !ok {
 		return fmt.Errorf("%s has no account %s: check the spelling or, for an account at another bank, search %s",
-			o.Scores, human.Printable(o.ID), r.Run.FileName(analysis.ReportFile))
+			o.Scores, human.Printable(o.ID), r.Run.FileName(store.ReportFile))
 	}
 	u.Text(r.Explain(account))
 	report := map[string]any{"account": accountFields(account), "payers": r.Payers(account.ID, math.MaxInt)}
-	reference, err := r.CaseOf(filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)), account.ID)
+	reference, err := r.CaseOf(filepath.Join(o.folder(), r.Run.FileName(store.CasesFile)), account.ID)
 	if reference != "" {
 		report["reference"] = reference
 		u.Text("\nIt is an alert in case " + reference + ".\n")

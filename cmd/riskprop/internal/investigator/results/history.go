@@ -16,6 +16,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // history collects the information that a bank has stored about one account, across all months.
@@ -112,14 +113,14 @@ func (h *history) addMonth(u *ui.UI, month string, stored []storedPath) {
 	var data []string
 	for _, s := range stored {
 		h.addFiles(month, s.path)
-		if s.data == "" && containsAny(s.path, config.AccountsFile, config.TransactionsFile) {
+		if s.data == "" && containsAny(s.path, store.AccountsFile, store.TransactionsFile) {
 			data = append(data, s.path)
 			h.addLabels(month, config.LabelsOf(s.path))
 		}
 	}
 	for _, s := range stored {
 		if s.data != "" &&
-			containsAny(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
+			containsAny(s.path, store.RunFile, store.ScoresFile, store.LocalPrefix+store.ScoresFile) {
 			used, err := h.addRun(u, month, s.data, s.path)
 			h.addErrors(month, err)
 			data = slices.DeleteFunc(data, func(dir string) bool { return dir == used })
@@ -186,7 +187,7 @@ func (h *history) addRun(u *ui.UI, month, data, dir string) (string, error) {
 	for _, row := range h.rows(run, r.Payments()) {
 		if account, found := r.Find(row.id); found && row.Bank == r.Run.Bank {
 			row.setAccount(account, len(r.Accounts))
-			row.Reference, err = r.CaseOf(filepath.Join(dir, r.Run.FileName(analysis.CasesFile)), account.ID)
+			row.Reference, err = r.CaseOf(filepath.Join(dir, r.Run.FileName(store.CasesFile)), account.ID)
 		}
 		h.Rows = append(h.Rows, row)
 	}

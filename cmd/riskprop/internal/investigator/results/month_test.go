@@ -14,6 +14,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 func read(t *testing.T, path ...string) string {
@@ -107,7 +108,7 @@ func TestCommandsShownInReportWork(t *testing.T) {
 	run(t, 0, "report --month 2026-11 --alerts 1 --out narrow")
 	run(t, 0, "alone --data example/alice")
 	pasted := func(folder string) string {
-		return regexp.MustCompile(`request --[^<]+`).FindString(read(t, folder, analysis.ReportFile))
+		return regexp.MustCompile(`request --[^<]+`).FindString(read(t, folder, store.ReportFile))
 	}
 	run(t, 1, strings.Replace(pasted("scores/run-2026-11"), "2026-11", "2026-12", 1))
 	run(t, 1, strings.ReplaceAll(pasted("plain/bob"), "bob", "charlie"))

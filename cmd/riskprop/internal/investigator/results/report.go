@@ -11,6 +11,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/store"
 )
 
 // ReportOptions holds the flags of the report command.
@@ -93,9 +94,9 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	}{Previous: previous, Alerts: r.Statuses(), Cases: []caseReport{}, Earned: r.Earned()}
 	path := func(name string) string { return out.Path(r.Run.FileName(name)) }
 	if r.Run.Local != nil {
-		result.Local = path(analysis.ReportFile)
+		result.Local = path(store.ReportFile)
 	} else {
-		result.Report = path(analysis.ReportFile)
+		result.Report = path(store.ReportFile)
 	}
 	for _, c := range r.Cases() {
 		result.Cases = append(result.Cases, caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount,
@@ -106,8 +107,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	u.Say("%s", r.Summary())
 	u.Cases(r.OpenCases(), 10)
-	u.Say("Wrote %s and %s", path(analysis.CasesFile), path(analysis.GraphFile))
-	u.Say("Wrote %s: open it in a browser", path(analysis.ReportFile))
+	u.Say("Wrote %s and %s", path(store.CasesFile), path(store.GraphFile))
+	u.Say("Wrote %s: open it in a browser", path(store.ReportFile))
 	return u.Report(result)
 }
 

@@ -18,6 +18,7 @@ import (
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // bankData holds the validated data of all banks, and the data files to write to their folders.
@@ -50,9 +51,9 @@ func readData(dir string, rules ledger.Rules) (*bankData, error) {
 			return nil, err
 		}
 		data.Ledgers = append(data.Ledgers, l)
-		for _, name := range []string{config.AccountsFile, config.TransactionsFile, config.MarginFile,
-			config.LabelsFile, "labels.xlsx", "labels.parquet", config.LabelFormatFile, config.ReasonsFile,
-			config.WeakModelFile} {
+		for _, name := range []string{store.AccountsFile, store.TransactionsFile, store.MarginFile,
+			store.LabelsFile, "labels.xlsx", "labels.parquet", config.LabelFormatFile, store.ReasonsFile,
+			store.WeakModelFile} {
 			source := filepath.Join(dir, bank, name)
 			if _, err := os.Stat(source); !errors.Is(err, fs.ErrNotExist) {
 				data.files = append(data.files, disk.File{Path: dataPath(bank, name), Text: copyOf(source)})
@@ -84,8 +85,8 @@ func generate(month string, rules ledger.Rules) (*bankData, error) {
 	data := &bankData{Input: in, month: month}
 	for _, f := range banks {
 		data.files = append(data.files,
-			disk.File{Path: dataPath(f.Bank, config.AccountsFile), Data: f.Accounts},
-			disk.File{Path: dataPath(f.Bank, config.TransactionsFile), Data: f.Transactions})
+			disk.File{Path: dataPath(f.Bank, store.AccountsFile), Data: f.Accounts},
+			disk.File{Path: dataPath(f.Bank, store.TransactionsFile), Data: f.Transactions})
 	}
 	return data, nil
 }

@@ -20,6 +20,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -187,7 +188,7 @@ func (t Trial) printNextSteps(u *ui.UI, p *plan, r report, o *operator) {
 	}
 	example := r.Members[1] // with generated data this is bob, whose top cases show the joint run's benefit
 	u.Say("\nThen open a bank's report, such as %s, and verify the run or see its rounds:",
-		filepath.Join(r.Folders[example], "scores", sessionName, "report.html"))
+		filepath.Join(r.Folders[example], "scores", sessionName, store.ReportFile))
 	u.Say("  riskprop audit -c %s", folder(auditorName))
 	u.Say("  riskprop replay -c %s", folder(auditorName))
 	u.Say("\nAll parties share one NATS account, so each could delete the log: see docs/nats.md before using real data.")
