@@ -11,9 +11,11 @@ import (
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/month"
 	"riskprop/party/session"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -29,7 +31,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 	if a.Month == "" {
 		return nil
 	}
-	if a.Session != "" || !config.IsMonth(a.Month) {
+	if a.Session != "" || !dates.IsMonth(a.Month) {
 		return errors.New("specify either a session or a month such as 2026-11")
 	}
 	find := a.attemptsOnLog
@@ -159,7 +161,7 @@ func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Descri
 			return nil, err
 		}
 		for _, one := range sessions {
-			if config.Month(one.Propagate) == a.Month {
+			if store.SessionMonth(one.Propagate) == a.Month {
 				attempts = append(attempts, one)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -20,7 +21,7 @@ func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 		return nil
 	}
 	v := register.NewSurvey(known)
-	others, err := a.otherLogs(ctx, v.History(config.Month(audited[len(audited)-1].manifest)))
+	others, err := a.otherLogs(ctx, v.History(store.SessionMonth(audited[len(audited)-1].manifest)))
 	for _, s := range slices.Concat(a.sources.list, others) {
 		err = cmp.Or(err, v.Add(ctx, s.forRegister()))
 	}
@@ -50,7 +51,7 @@ func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*sourc
 // annotate compares s, which must be a propagation, with the invitation and with the other sessions
 // of its month. It sets s.Deviations and s.OtherRuns.
 func (s *Session) annotate(ctx context.Context, v *register.Survey) error {
-	c, err := v.Compare(ctx, s.summary(), config.Month(s.manifest))
+	c, err := v.Compare(ctx, s.summary(), store.SessionMonth(s.manifest))
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (r *Report) deviations() (list texts) {
 		}
 		if s.OtherRuns != nil {
 			list.addf("Further runs of %s besides %s: %s. Each can release scores of its own.",
-				config.Month(s.manifest), s.Session, human.Shorten(s.OtherRuns))
+				store.SessionMonth(s.manifest), s.Session, human.Shorten(s.OtherRuns))
 		}
 	}
 	return list

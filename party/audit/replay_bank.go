@@ -15,6 +15,7 @@ import (
 	"riskprop/party/node"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -285,7 +286,7 @@ func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
 }
 
 func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger, error) {
-	if err := b.checkKept(config.Month(s.Propagate)); err != nil {
+	if err := b.checkKept(store.SessionMonth(s.Propagate)); err != nil {
 		return nil, err
 	}
 	if b.config != nil {

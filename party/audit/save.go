@@ -25,7 +25,7 @@ import (
 
 const headsSuffix = ".rpheads"
 
-// SaveHeads writes the heads and manifests of log to p.HeadsFile(name), with the results of
+// SaveHeads writes the heads and manifests of log to p.Store().HeadsFile(name), with the results of
 // replaying its sessions. log may be opened under any role. If a member's last head has not reached
 // the stream that collects all members' heads, the error wraps [client.ErrLagging].
 //
@@ -49,7 +49,7 @@ func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, 
 		}
 	}
 	sources := newSourceSet(liveSource(p, known, log, name))
-	return saveHeads(ctx, newReplayer(sources, hooks, Trace{}), p.HeadsFile(name), name)
+	return saveHeads(ctx, newReplayer(sources, hooks, Trace{}), p.Store().HeadsFile(name), name)
 }
 
 // membersOn returns the members of c that have streams on the named log.

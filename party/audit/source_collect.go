@@ -125,7 +125,7 @@ func (c *collector) findFiles(folders []string, p *config.Party) ([]string, erro
 		}
 	}
 	if p != nil {
-		err := walk(filepath.Dir(p.HeadsFile(config.DefaultLog)))
+		err := walk(filepath.Dir(p.Store().HeadsFile(config.DefaultLog)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}

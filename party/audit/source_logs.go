@@ -11,6 +11,7 @@ import (
 	"riskprop/party/audit/internal/register"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 func liveSource(p *config.Party, known *config.Consortium, log *jet.Log, name string) *source {
@@ -52,7 +53,7 @@ func hasSavedHeads(p *config.Party, log string) bool {
 func (a *audit) wantedMonth(p *config.Party) string {
 	if a.Agreed != nil {
 		manifest, _ := a.Agreed.Propagation() // a key generation has no month
-		return config.Month(manifest)
+		return store.SessionMonth(manifest)
 	}
 	return cmp.Or(a.Month, p.Invitation.MonthOf(a.Session))
 }
@@ -94,7 +95,7 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, expected *source) 
 		return nil, fmt.Errorf("%s is not a member of %s: ask the auditor for an export", p.Name, expected.name)
 	case hasSavedHeads(p, expected.logName):
 		return nil, fmt.Errorf("%s was retired: audit an exported file, or see its saved heads (%s) "+
-			"with riskprop audit sessions", expected.name, p.HeadsFile(expected.logName))
+			"with riskprop audit sessions", expected.name, p.Store().HeadsFile(expected.logName))
 	}
 	return nil, fmt.Errorf("%s does not respond (it was retired, lost or never created): audit an exported file, "+
 		"or ask the operator", expected.name)

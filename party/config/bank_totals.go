@@ -11,10 +11,6 @@ import (
 	"riskprop/party/store"
 )
 
-// DecodeTotals decodes the [store.TotalsFile] in dir into v, like json.Unmarshal, after checking its
-// version. It is exported for "riskprop prepare", which defines the file's content.
-func DecodeTotals(dir string, v any) error { return store.DecodeTotals(dir, v) }
-
 // FolderWarnings returns the warnings from [IgnoredFiles]. It also warns if a file that "riskprop
 // monthly" wrote to dir is missing or truncated, or if the transactions file has a different size
 // and a lower total amount than "riskprop prepare" recorded. Users may edit that command's output,

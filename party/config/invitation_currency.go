@@ -9,12 +9,7 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/store"
 )
-
-// PreparedCurrency returns the currency of the data that riskprop prepare wrote to dir, or "" if
-// unknown.
-func PreparedCurrency(dir string) string { return store.ReadTotals(dir).Currency }
 
 var currencyCode = regexp.MustCompile(`^[A-Z]{3}$`)
 

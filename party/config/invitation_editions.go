@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"riskprop/party/dates"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -13,11 +15,11 @@ import (
 func (v *Invitation) MonthOf(session string) string {
 	var candidates []string // months that appear in the ID; a template's ID must contain its month
 	for end := len(lastMonth); end <= len(session); end++ {
-		if month := session[end-len(lastMonth) : end]; IsMonth(month) {
+		if month := session[end-len(lastMonth) : end]; dates.IsMonth(month) {
 			candidates = append(candidates, month)
 		}
 	}
-	only := Month(schema.PropagateManifest{Session: session})
+	only := string(store.MonthOf(session, ""))
 	if v == nil || (len(candidates) == 1 && only != "") {
 		return only
 	}

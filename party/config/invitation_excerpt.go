@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -50,7 +51,7 @@ func (e Excerpt) Terms(c *Consortium) (Terms, error) {
 	if err := errors.Join(m.Validate(), schema.ValidateThreshold(int(m.Threshold), len(c.Members))); err != nil {
 		return Terms{}, err
 	}
-	if m.Roster != c.roster.Digest() || !IsMonth(m.Covers) || e.StartBy < 0 || e.StartBy > schema.MaxDeadline {
+	if m.Roster != c.roster.Digest() || !dates.IsMonth(m.Covers) || e.StartBy < 0 || e.StartBy > schema.MaxDeadline {
 		return Terms{}, errors.New("the month's terms are invalid or belong to another consortium")
 	}
 	s := sessionOf(m)

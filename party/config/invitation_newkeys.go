@@ -16,7 +16,7 @@ import (
 // to the current month. WithKeys is exported for riskprop's own commands.
 func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 	from = cmp.Or(from, dates.Month(time.Now()))
-	if !IsMonth(from) {
+	if !dates.IsMonth(from) {
 		return nil, fmt.Errorf("invalid --from %.40q: expected YYYY-MM", from)
 	}
 	if p != v.latest(p.Name) && slices.Contains(v.listed(), p) {

@@ -74,11 +74,6 @@ func (p *Party) ShareFile(session string) string {
 	return filepath.Join(p.Keys, session+".age")
 }
 
-// Watermark returns the name of the file in State that records how far the member got in a session.
-func (p *Party) Watermark(kind, session string) string {
-	return filepath.Base(p.Store().Watermark(kind, session).Path)
-}
-
 // DefaultLog is the log name used when the configuration does not set one.
 const DefaultLog = "RISK"
 

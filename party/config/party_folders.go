@@ -15,15 +15,8 @@ func (p *Party) Store() store.Bank {
 	return store.Bank{Name: p.Name, Data: p.Data, LiteralMonths: p.literalMonths, Scores: p.Scores, State: p.State}
 }
 
-// Month returns m.Covers if that is a month. Otherwise it returns the month in the session ID, or
-// "" if the ID contains no month or conflicting ones.
-func Month(m schema.PropagateManifest) string { return string(store.MonthOf(m.Session, m.Covers)) }
-
-// IsMonth reports whether text is a month in YYYY-MM format.
-func IsMonth(text string) bool { return store.Month(text).Valid() }
-
 // DataDir returns the member's data folder for the propagation m: p.Data with MONTH replaced by the
-// session's [Month]. The month comes from signed manifest fields, so an audit finds the same folder
+// session's month. The month comes from signed manifest fields, so an audit finds the same folder
 // that the party read. If riskprop monthly moved the data to FOLDER.SESSION in order to repeat the
 // month, DataDir returns that folder.
 func (p *Party) DataDir(m schema.PropagateManifest) (string, error) {
@@ -78,7 +71,3 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 	data, err = files.SessionData(m, run.Session)
 	return data, run.Dir, err
 }
-
-// LocalFolder returns the folder of month's local report. It is nested one level deeper than the
-// session folders, so it is not mistaken for a session's results.
-func (p *Party) LocalFolder(month string) string { return p.Store().LocalDir(store.Month(month)) }

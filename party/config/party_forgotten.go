@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+
+	"riskprop/party/dates"
 )
 
 // Forgotten is the set of months that a bank has deleted, or begun to delete, with riskprop forget.
@@ -16,7 +18,7 @@ type Forgotten struct {
 
 // Has reports whether month is in the set.
 func (f Forgotten) Has(month string) bool {
-	return IsMonth(month) && month < f.Before && !slices.Contains(f.Except, month)
+	return dates.IsMonth(month) && month < f.Before && !slices.Contains(f.Except, month)
 }
 
 // FirstKept returns the first month in m that is not forgotten, or "" if there is none.
@@ -46,20 +48,16 @@ type forgottenFile struct {
 	Forgotten
 }
 
-// Marshal returns the content of [Party.ForgottenFile].
+// Marshal returns the content of [store.Bank.ForgottenFile].
 func (f Forgotten) Marshal() []byte {
 	text, _ := json.Marshal(forgottenFile{fileVersion, f}) // cannot fail for strings and an int
 	return append(text, '\n')
 }
 
-// ForgottenFile returns the path of the file that records the forgotten months. It is exported for
-// riskprop's own commands.
-func (p *Party) ForgottenFile() string { return p.Store().ForgottenFile() }
-
-// Forgotten reads [Party.ForgottenFile], returning an empty set if it does not exist. It is
+// Forgotten reads [store.Bank.ForgottenFile], returning an empty set if it does not exist. It is
 // exported for riskprop's own commands.
 func (p *Party) Forgotten() (Forgotten, error) {
-	text, err := ReadFile(p.ForgottenFile(), fileLimits.bytes)
+	text, err := ReadFile(p.Store().ForgottenFile(), fileLimits.bytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Forgotten{}, nil
 	}
@@ -68,10 +66,10 @@ func (p *Party) Forgotten() (Forgotten, error) {
 	}
 	var f forgottenFile
 	err = json.Unmarshal(text, &f)
-	invalid := func(month string) bool { return !IsMonth(month) }
+	invalid := func(month string) bool { return !dates.IsMonth(month) }
 	if err != nil || f.Version != fileVersion || invalid(f.Before) || slices.ContainsFunc(f.Except, invalid) {
 		return Forgotten{}, fmt.Errorf("%s is damaged, or from a later release: restore it from a backup, "+
-			"or remove it and repeat the last riskprop forget", p.ForgottenFile())
+			"or remove it and repeat the last riskprop forget", p.Store().ForgottenFile())
 	}
 	return f.Forgotten, nil
 }

@@ -94,7 +94,7 @@ func cutMonth(path string, now time.Time) (file, month string) {
 	if month == "last" {
 		return file, dates.LastMonth(now)
 	}
-	if !IsMonth(month) {
+	if !dates.IsMonth(month) {
 		return path, ""
 	}
 	return file, month

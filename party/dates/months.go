@@ -8,6 +8,12 @@ const MonthLayout = "2006-01"
 // Month returns the UTC month of t as YYYY-MM.
 func Month(t time.Time) string { return t.UTC().Format(MonthLayout) }
 
+// IsMonth reports whether text is a month in [MonthLayout].
+func IsMonth(text string) bool {
+	_, err := time.Parse(MonthLayout, text)
+	return err == nil
+}
+
 // LastMonth returns the month before the UTC month of t, as YYYY-MM.
 func LastMonth(t time.Time) string { return AddMonths(Month(t), -1) }
 

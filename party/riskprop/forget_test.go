@@ -127,7 +127,7 @@ func TestForgetRefuses(t *testing.T) {
 	if forget() == nil {
 		t.Error("a forgotten month is excepted")
 	}
-	if err := os.WriteFile(c.ForgottenFile(), []byte("{}"), 0o600); err != nil ||
+	if err := os.WriteFile(c.Store().ForgottenFile(), []byte("{}"), 0o600); err != nil ||
 		datadir.CheckKept(c, "2020-01") == nil {
 		t.Errorf("a damaged record lets a month run: %v", err)
 	}

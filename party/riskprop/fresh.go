@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"riskprop/bus/jet"
-	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/ledger"
 	"riskprop/party/session"
 	"riskprop/party/store"
@@ -32,7 +32,7 @@ func (r *run) hasBegun(ctx context.Context) bool {
 // checkFresh returns an error if the session covers a month but the data belong to a different one,
 // judging by their dates or by their use in an earlier run.
 func (r *run) checkFresh() error {
-	if !config.IsMonth(r.covers) {
+	if !dates.IsMonth(r.covers) {
 		return nil
 	}
 	if err := r.ledger.CheckMonth(r.covers); err != nil || r.Config.Scores == "" {
@@ -47,7 +47,7 @@ func (r *run) checkFresh() error {
 		var err error
 		l := r.ledger
 		about := run.Covers()
-		if !config.IsMonth(about) || about == r.covers {
+		if !dates.IsMonth(about) || about == r.covers {
 			continue
 		}
 		// Reread the data with the earlier run's setting, unless the dates already rule out that

@@ -1,19 +1,15 @@
 package store
 
 import (
-	"time"
-
 	"riskprop/party/dates"
+	"riskprop/schema"
 )
 
 // Month is a calendar month such as 2026-11, or "" for none. String order is chronological.
 type Month string
 
 // Valid reports whether m names a month.
-func (m Month) Valid() bool {
-	_, err := time.Parse(dates.MonthLayout, string(m))
-	return err == nil
-}
+func (m Month) Valid() bool { return dates.IsMonth(string(m)) }
 
 // Add returns the month that is n months later.
 func (m Month) Add(n int) Month { return Month(dates.AddMonths(string(m), n)) }
@@ -31,6 +27,9 @@ const HistoryMonths = 12
 
 // History returns the [HistoryMonths] months before m, the latest first.
 func (m Month) History() []Month { return m.Earlier(HistoryMonths) }
+
+// SessionMonth returns the [MonthOf] the propagation m.
+func SessionMonth(m schema.PropagateManifest) string { return string(MonthOf(m.Session, m.Covers)) }
 
 // MonthOf returns the month of a session, given its id and its "covers" parameter. If that
 // parameter is not a valid month, MonthOf looks for YYYY-MM in id, and returns "" if it finds no

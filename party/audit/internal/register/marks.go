@@ -14,6 +14,7 @@ import (
 	"riskprop/party/audit/internal/heads"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/store"
 	"riskprop/schema"
 )
@@ -160,7 +161,7 @@ func ReadMarks(p *config.Party, now time.Time) (marks []Mark, problems texts) {
 			}
 		}
 		m.month = m.Covers
-		if !config.IsMonth(m.month) {
+		if !dates.IsMonth(m.month) {
 			m.month = p.Invitation.MonthOf(m.Session)
 		}
 		m.Log = cmp.Or(m.Log, p.LogOf(m.Month()))

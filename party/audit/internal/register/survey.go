@@ -15,6 +15,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/session"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -110,7 +111,7 @@ func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Se
 			manifest := e.described.Propagate
 			signers := heads.SignedTerms(slices.Concat(s.Events, starts), named)
 			e.signedTerms = credibleTerms(signers, cmp.Or(int(manifest.Threshold), v.known.Threshold))
-			e.month = config.Month(manifest)
+			e.month = store.SessionMonth(manifest)
 		}
 		v.entries = append(v.entries, e)
 		v.copies[e.Name] = append(v.copies[e.Name], e)

@@ -11,6 +11,7 @@ import (
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -74,7 +75,7 @@ func (l Limit) OwnRun() Run {
 
 // invitation returns the party's invitation if the session covers a month, or else nil.
 func (l Limit) invitation() *config.Invitation {
-	if !config.IsMonth(l.OwnRun().Covers) {
+	if !dates.IsMonth(l.OwnRun().Covers) {
 		return nil
 	}
 	return cmp.Or(l.Config.Invitation, l.Consortium.Invitation)

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/session"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -111,7 +112,7 @@ func (s *guardCheck) monthOf(ctx context.Context, log bus.Log, at schema.Slot) s
 	for _, roster := range s.rosters {
 		named := party.Session{Proto: at.Proto, ID: at.Session, Roster: roster.WithFormer()}
 		if signed, err := session.SignedBy(ctx, log, named, at.From); err == nil {
-			return config.Month(signed.Propagate)
+			return store.SessionMonth(signed.Propagate)
 		}
 	}
 	return s.party.Invitation.MonthOf(at.Session)

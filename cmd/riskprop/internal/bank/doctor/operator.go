@@ -39,7 +39,8 @@ func (c *checker) checkStreams(ctx context.Context, connection *jet.Conn) {
 		case log.State == logspec.Skipped:
 			skipped = append(skipped, log.Name)
 		case log.State == logspec.Retired && log.Name == p.Log:
-			c.fail("log", "use another log", "the log %s was retired, according to %s", log.Name, p.HeadsFile(log.Name))
+			c.fail("log", "use another log", "the log %s was retired, according to %s",
+				log.Name, p.Store().HeadsFile(log.Name))
 		case log.Live() && log.Clash != nil:
 			c.report("log", readServerLog, log.Clash)
 		case log.Live() && !c.checkOwner(ctx, handle.Sibling(log.Name)):

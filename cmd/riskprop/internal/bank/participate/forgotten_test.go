@@ -50,7 +50,7 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 	wantAdvice("operator", "has released", "has not announced")
 
 	// Undo alice's forgetting of the month, as restoring a backup would.
-	clitest.Check(t, os.Remove(l.config("alice").ForgottenFile()))
+	clitest.Check(t, os.Remove(l.config("alice").Store().ForgottenFile()))
 	l.start("alice", name, "--dry-run").ends(cli.StatusOK, "ready")
 	wantAdvice("bob", "has only done a dry run")
 

@@ -57,7 +57,7 @@ func (m *Month) UnmarshalText(text []byte) error {
 	if *m == "last" {
 		*m = Month(dates.LastMonth(time.Now()))
 	}
-	if !config.IsMonth(string(*m)) {
+	if !dates.IsMonth(string(*m)) {
 		return fmt.Errorf(`invalid month %.40q: expected YYYY-MM or "last"`, text)
 	}
 	return nil

@@ -273,7 +273,7 @@ func TestRepeatAMonthOfARetiredLog(t *testing.T) {
 	w.start("--log RISK-MONTH --from " + month(-2))
 	p, err := config.Load("op/config.yaml", config.ParseParty)
 	clitest.Check(t, err)
-	heads := p.HeadsFile("RISK-" + month(-2))
+	heads := p.Store().HeadsFile("RISK-" + month(-2))
 	clitest.Check(t, os.MkdirAll(filepath.Dir(heads), 0o700))
 	w.write(heads, "")
 	next := w.terms("a", month(-1)).Digest

@@ -250,7 +250,7 @@ func (j *joiner) createMonthlyFiles(ctx context.Context) error {
 		return nil
 	}
 	entries, _ := os.ReadDir(m.Exports) // an unreadable folder is treated as empty
-	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !config.IsMonth(e.Name()) })
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !dates.IsMonth(e.Name()) })
 	if len(entries) == 0 {
 		j.Say("Put a month's export into a folder such as %s, and run this command again to draft %s.",
 			filepath.Join(m.Exports, dates.LastMonth(time.Now())), m.Mapping)

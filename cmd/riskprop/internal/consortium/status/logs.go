@@ -12,6 +12,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/store"
 )
 
 func (r *run) hasMultipleLogs() bool { return logspec.Several(r.party, r.screen.Now()) }
@@ -59,7 +60,7 @@ func (r *run) useSession(ctx context.Context, id string, file *config.Session) e
 		// Ignore the error: a key generation session has no propagation manifest, so month is
 		// empty.
 		manifest, _ := file.PropagateManifest(r.known, [32]byte{})
-		month = config.Month(manifest)
+		month = store.SessionMonth(manifest)
 	}
 	expected := r.logOf(month)
 	p, now := r.party.OnLog(expected.Name), r.screen.Now()

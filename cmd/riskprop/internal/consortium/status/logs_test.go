@@ -133,8 +133,8 @@ func TestSessionLogSelection(t *testing.T) {
 
 	// If a month's log is retired, status does not search other retired logs for the session.
 	for _, log := range []string{"JAN", "FEB"} {
-		f.check(os.MkdirAll(filepath.Dir(f.party.HeadsFile(log)), 0o700))
-		f.check(os.WriteFile(f.party.HeadsFile(log), nil, 0o600))
+		f.check(os.MkdirAll(filepath.Dir(f.party.Store().HeadsFile(log)), 0o700))
+		f.check(os.WriteFile(f.party.Store().HeadsFile(log), nil, 0o600))
 	}
 	f.expect("minorities-2025-01", "JAN")
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/party/config"
+	"riskprop/party/store"
 )
 
 func TestCurrencyOfTheResult(t *testing.T) {
@@ -36,7 +36,7 @@ func TestCurrencyOfTheResult(t *testing.T) {
 			}
 			o.wantSuccess(t)
 			wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,"+c.sum+",0,\n")
-			if got := config.PreparedCurrency("out/a"); got != c.currency {
+			if got := store.ReadTotals("out/a").Currency; got != c.currency {
 				t.Errorf("currency %q", got)
 			}
 		})
@@ -56,7 +56,7 @@ func TestHeaderAndColumnNameTwoCurrencies(t *testing.T) {
 			}
 			o.wantSuccess(t)
 			wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,5,0,\n")
-			if got := config.PreparedCurrency("out/a"); got != "" {
+			if got := store.ReadTotals("out/a").Currency; got != "" {
 				t.Errorf("currency %q", got)
 			}
 		})

@@ -14,7 +14,6 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"riskprop/cmd/riskprop/internal/engine/tables"
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/store"
@@ -59,7 +58,7 @@ func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record
 // readPrevious reads the record and the account ids in a bank's folder.
 func readPrevious(dir string) (*Record, *index, error) {
 	r := new(Record)
-	if err := config.DecodeTotals(dir, r); err != nil {
+	if err := store.DecodeTotals(dir, r); err != nil {
 		return nil, nil, err
 	}
 	if r.Version != 1 || len(r.Daily) == 0 || len(r.Figures) == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 )
 
 // periodSuffix matches the month or year at the end of a log's name.
@@ -17,7 +18,7 @@ var periodSuffix = regexp.MustCompile(`-\d{4}(-\d\d)?$`)
 // seriesOf replaces a log name's period suffix with a placeholder: RISK-2026-01 becomes RISK-MONTH.
 func seriesOf(log string) string {
 	return periodSuffix.ReplaceAllStringFunc(log, func(period string) string {
-		if config.IsMonth(period[1:]) {
+		if dates.IsMonth(period[1:]) {
 			return "-MONTH"
 		}
 		return "-YEAR"

@@ -147,7 +147,7 @@ func hasSavedHeads(p *config.Party, log string) bool {
 func Absence(p *config.Party, log string) error {
 	if hasSavedHeads(p, log) {
 		return fmt.Errorf("the log %s is retired: riskprop audit sessions shows its months from %s",
-			log, p.HeadsFile(log))
+			log, p.Store().HeadsFile(log))
 	}
 	return fmt.Errorf("the log %s is missing: unless it is retired or not needed yet, "+
 		"the operator must run riskprop log create, or riskprop log restore if it was lost", log)

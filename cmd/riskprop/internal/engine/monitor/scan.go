@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"riskprop/bus"
-	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -39,7 +39,7 @@ func monthsOf(head bus.Record) (names []string, edition int) {
 	}
 	text = schema.Printable(text) // also limits the length to that of a valid note
 	for i := range text {         // find every YYYY-MM, since a session id may contain several dates
-		if end := i + len("2006-01"); end <= len(text) && text[i+4] == '-' && config.IsMonth(text[i:end]) {
+		if end := i + len("2006-01"); end <= len(text) && text[i+4] == '-' && dates.IsMonth(text[i:end]) {
 			names = append(names, text[i:end])
 		}
 	}

@@ -209,7 +209,7 @@ func (h *history) addData(month, dir string) error {
 		return err
 	}
 	row := historyRow{Month: month, Kind: "data", Data: dir,
-		Currency: cmp.Or(l.Payments.Currency, config.PreparedCurrency(dir))}
+		Currency: cmp.Or(l.Payments.Currency, store.ReadTotals(dir).Currency)}
 	h.Rows = append(h.Rows, h.rows(row, l.Payments)...)
 	return nil
 }

@@ -40,7 +40,7 @@ func (p *monthlyLogs) forget(name string, status int, want string, flags ...stri
 func (p *monthlyLogs) release() {
 	for _, bank := range []string{"alice", "bob", "charlie"} {
 		c, _ := p.loadParty(bank)
-		p.write(c.ForgottenFile(), string(config.Forgotten{Before: dates.AddMonths(p.month, 1)}.Marshal()))
+		p.write(c.Store().ForgottenFile(), string(config.Forgotten{Before: dates.AddMonths(p.month, 1)}.Marshal()))
 		p.forget(bank, cli.StatusOK, "released", "--yes")
 	}
 }
@@ -169,7 +169,7 @@ func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 	} {
 		p.site.Configure(bank, "consortium:", "invitation: invitation.txt", "data: data/MONTH/"+bank, setting)
 		c, _ := p.loadParty(bank)
-		p.write(c.ForgottenFile(), string(config.Forgotten{Before: p.month}.Marshal()))
+		p.write(c.Store().ForgottenFile(), string(config.Forgotten{Before: p.month}.Marshal()))
 		got := p.run("forget", "--config="+bank+".yaml", "--before", dates.AddMonths(p.month, 1))
 		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, p.month) {
 			t.Errorf("%s: %+v", bank, got)

@@ -103,7 +103,7 @@ func (f *forgetter) hasBackups(log string) bool {
 // keptInHeads returns a month that must be kept and has a session in log's saved heads, or "". A
 // retired log can contain such a month because "log retire" deletes logs regardless of age.
 func (f *forgetter) keptInHeads(ctx context.Context, log config.Log) (string, error) {
-	saved, err := archive.Open(f.party.HeadsFile(log.Name), nil)
+	saved, err := archive.Open(f.party.Store().HeadsFile(log.Name), nil)
 	if err != nil {
 		return "", err
 	}
@@ -232,7 +232,7 @@ func (s *commandState) warnCopies(folder string) {
 // saved heads file, as can happen after a restore. Such a backup differs from the log that the
 // members agreed to delete.
 func (s *commandState) checkSaved(ctx context.Context, folder string) error {
-	path := s.party.HeadsFile(s.log.Name)
+	path := s.party.Store().HeadsFile(s.log.Name)
 	saved, err := archive.Open(path, nil)
 	if err != nil {
 		return err

@@ -90,7 +90,7 @@ func (s *commandState) live(plan []logspec.Log) (logs []logspec.Log, err error) 
 
 func (s *commandState) errRetired(log string) error {
 	return fmt.Errorf("the log %s was retired, as %s records: use another log, "+
-		"or move that file away if all members want this one back", log, s.party.HeadsFile(log))
+		"or move that file away if all members want this one back", log, s.party.Store().HeadsFile(log))
 }
 
 // expected returns the logs that should be on the servers now. It warns about absent logs that will

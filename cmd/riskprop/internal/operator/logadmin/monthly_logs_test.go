@@ -129,8 +129,8 @@ func (p *monthlyLogs) delete(log string) {
 
 func (p *monthlyLogs) retire(log string) {
 	operator, _ := p.loadParty("oscar")
-	p.must(os.MkdirAll(filepath.Dir(operator.HeadsFile(log)), 0o700))
-	p.write(operator.HeadsFile(log), "")
+	p.must(os.MkdirAll(filepath.Dir(operator.Store().HeadsFile(log)), 0o700))
+	p.write(operator.Store().HeadsFile(log), "")
 	p.delete(log)
 }
 
@@ -192,7 +192,7 @@ func TestWatchKeepsARaisedQuota(t *testing.T) {
 	watch.waitFor("Created the log NEXT") // a pass updates the existing logs first
 	p.wantQuota(p.log, 30)
 
-	p.must(os.Remove(operator.HeadsFile(operator.Log)))
+	p.must(os.Remove(operator.Store().HeadsFile(operator.Log)))
 	p.amend(config.Amendment{Repeat: p.month}) // triggers a pass
 	watch.waitFor("Created the log " + operator.Log)
 	p.runLogCommand(cli.StatusOK, "create", "--quota=2")

@@ -18,6 +18,7 @@ import (
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/session"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -109,7 +110,7 @@ func (f *forgetter) saveHeads(ctx context.Context, live *jet.Log, outcome *logOu
 			return err
 		}
 	}
-	outcome.Heads = f.party.HeadsFile(outcome.Log)
+	outcome.Heads = f.party.Store().HeadsFile(outcome.Log)
 	return nil
 }
 
@@ -169,7 +170,7 @@ func (s *commandState) coveredMonth(
 		signed, err := session.SignedBy(ctx, log, named, slot.From)
 		switch {
 		case err == nil:
-			return config.Month(signed.Propagate), nil
+			return store.SessionMonth(signed.Propagate), nil
 		case !errors.Is(err, bus.ErrNone) && !errors.Is(err, party.ErrMissing) && !errors.Is(err, schema.ErrUntrusted):
 			return "", err
 		}

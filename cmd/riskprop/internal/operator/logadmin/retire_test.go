@@ -40,13 +40,13 @@ func TestRetireKeepsALogWithUnsavedHeads(t *testing.T) {
 		}
 	}
 
-	archive := filepath.Dir(operator.HeadsFile(p.log))
+	archive := filepath.Dir(operator.Store().HeadsFile(p.log))
 	p.write(archive, "a file in the way")
 	retire(cli.StatusFailed, p.log)
 	retire(cli.StatusOK, forced, "--force")
 	p.must(os.Remove(archive))
 	retire(cli.StatusOK, p.log)
-	heads, err := os.ReadFile(operator.HeadsFile(p.log))
+	heads, err := os.ReadFile(operator.Store().HeadsFile(p.log))
 	p.must(err)
 
 	// A missing common stream is either lost, or was deleted after the heads were saved.
@@ -56,9 +56,9 @@ func TestRetireKeepsALogWithUnsavedHeads(t *testing.T) {
 		return js.DeleteStream(t.Context(), incomplete)
 	})
 	retire(cli.StatusFailed, incomplete)
-	p.write(operator.HeadsFile(incomplete), "")
+	p.write(operator.Store().HeadsFile(incomplete), "")
 	retire(cli.StatusFailed, incomplete)
-	p.write(operator.HeadsFile(incomplete), string(heads))
+	p.write(operator.Store().HeadsFile(incomplete), string(heads))
 	retire(cli.StatusOK, incomplete)
 }
 

@@ -23,6 +23,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -102,7 +103,7 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 		clitest.Check(t, err)
 		want.Session = "trial"
 		want.KeyBits, want.Threshold, want.Covers, want.MaxRuns = 1024, 1, got.Covers, 1
-		if !reflect.DeepEqual(got.Fields(), want.Fields()) || !config.IsMonth(got.Covers) {
+		if !reflect.DeepEqual(got.Fields(), want.Fields()) || !dates.IsMonth(got.Covers) {
 			t.Errorf("%s:\n%v, want\n%v", c.flags, got.Fields(), want.Fields())
 		}
 	}
