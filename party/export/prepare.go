@@ -9,6 +9,8 @@ import (
 	"io"
 	"os/exec"
 	"unicode/utf8"
+
+	"riskprop/party/month/alarm"
 )
 
 // Constants of the protocol between [Prepare] and [Serve]; see the package comment.
@@ -39,11 +41,11 @@ type Request struct {
 
 // Reply is the outcome of a [Request]. Warnings and Error may name accounts.
 type Reply struct {
-	Read     int      `json:"read"`               // number of rows read
-	Kept     int      `json:"kept"`               // number of rows included in the output
-	Alarms   []string `json:"alarms,omitempty"`   // anomalies, such as large changes from an earlier month
-	Warnings []string `json:"warnings,omitempty"` // other problems, and any details that explain Error
-	Error    string   `json:"error,omitempty"`    // why the export was rejected
+	Read     int        `json:"read"`               // number of rows read
+	Kept     int        `json:"kept"`               // number of rows included in the output
+	Alarms   alarm.List `json:"alarms,omitempty"`   // anomalies, such as large changes from an earlier month
+	Warnings []string   `json:"warnings,omitempty"` // other problems, and any details that explain Error
+	Error    string     `json:"error,omitempty"`    // why the export was rejected
 }
 
 // envelope wraps each message. Its format is the same in all protocol versions.

@@ -1,6 +1,6 @@
 package month
 
-import "fmt"
+import "riskprop/party/month/alarm"
 
 const (
 	// keygenRound is the first round of an attempt's key generation. It follows agree, seal-keys,
@@ -13,7 +13,8 @@ const (
 	abortUnfit = "unfit"
 )
 
-// markAbandonedKeys marks the attempts in v.Closed that have abandoned a key, and sets v.Review.
+// markAbandonedKeys marks the attempts in v.Closed that have abandoned a key, and sets v.Alarms and
+// v.Review.
 //
 // Each such attempt may have been a malicious member's try to pass the verification. That member
 // can withdraw with any abort code once it sees the challenge, or fall silent so that an honest
@@ -27,12 +28,9 @@ func (f *Fold) markAbandonedKeys(v *View) {
 		}
 		abandoned++
 		a.KeyRound = a.round
-		a.Warning = fmt.Sprintf("%s ended %s in round %d, after its key generation had begun",
-			a.EndedBy, a.Session, a.round)
-		if a.unfit {
-			a.Warning += ". A bank reports that the key failed verification: " +
-				"if so, a member or its machine sent false values, and the log does not tell which"
-		}
+		abort := alarm.Abort{By: a.EndedBy, Session: a.Session, Round: a.round, Unfit: a.unfit}
+		a.Warning = abort.String()
+		v.Alarms = append(v.Alarms, alarm.NewKey(abort, a.Reason))
 		v.Review = v.Review || a.unfit || abandoned > freeKeys
 	}
 }

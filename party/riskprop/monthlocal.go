@@ -68,10 +68,10 @@ func (w *monthWork) finishLocalReport(ctx context.Context, state string, err err
 		return
 	case state == "alarm" && w.record.AwaitsReview():
 		reason = "no attempt begins until a person accepts these alarms: " +
-			strings.Join(w.record.Alarms.Messages(), "; ")
+			strings.Join(w.record.Alarms.Texts(), "; ")
 	case state == "alarm":
 		reason = "the data are in doubt, and so is this report, until a person accepts these alarms: " +
-			strings.Join(w.record.Alarms.Messages(), "; ")
+			strings.Join(w.record.Alarms.Texts(), "; ")
 	case state == "accepted":
 		reason = "the alarms are accepted, and the next call of monthly goes on"
 	case state == "export" && w.inputs.Upload() != nil:

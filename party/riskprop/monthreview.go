@@ -17,7 +17,7 @@ func (w *monthWork) review(ctx context.Context, s step.Snapshot, first step.Step
 	hasExport := s.Inputs.Export != "" && !s.Uploading
 	if w.DryRun && idle && hasExport && s.Record.Session == "" {
 		for _, alarm := range w.tryExport(ctx) {
-			w.notifier.WarnOnce("alarm in %s: %s", w.month, alarm.Message)
+			w.notifier.WarnOnce("alarm in %s: %s", w.month, alarm)
 		}
 		return
 	}
@@ -40,7 +40,7 @@ func (w *monthWork) review(ctx context.Context, s step.Snapshot, first step.Step
 	}
 	if s.Record.Accepted != "" {
 		for _, alarm := range s.Record.Alarms {
-			w.Hooks.Notify(Info, "Accepted alarm: %s", alarm.Message)
+			w.Hooks.Notify(Info, "Accepted alarm: %s", alarm)
 		}
 	}
 }
@@ -93,6 +93,6 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 		w.Hooks.Notify(Info, "A repeat can read the new export, and would raise no alarm.")
 	}
 	for _, alarm := range alarms {
-		w.notifier.WarnOnce("a repeat would raise an alarm: %s", alarm.Message)
+		w.notifier.WarnOnce("a repeat would raise an alarm: %s", alarm)
 	}
 }

@@ -111,7 +111,7 @@ func (r Record) AlarmCode() string {
 	if r.Alarms == nil {
 		return ""
 	}
-	digest := schema.Digest("riskprop/v1 alarms", []byte(r.Export), []byte(strings.Join(r.Alarms.Messages(), "\n")))
+	digest := schema.Digest("riskprop/v1 alarms", []byte(r.Export), []byte(strings.Join(r.Alarms.Texts(), "\n")))
 	return hex.EncodeToString(digest[:4])
 }
 

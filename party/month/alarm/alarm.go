@@ -1,118 +1,99 @@
 // Package alarm represents anomalies in a bank's inputs or attempts that block the monthly run
 // until a person accepts them.
 //
-// An alarm is stored in monthly.json as its message, "SUBJECT: DETAILS", so that earlier releases
-// can read it. Accepting an alarm approves only that exact message. Other packages should use the
-// fields of [Alarm] rather than parse messages.
+// An alarm is a kind and its facts. Accepting an alarm approves only those exact facts. It is shown
+// and stored as the text of [Alarm.String], which only [Alarm.UnmarshalText] reads.
 package alarm
 
 import (
-	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 )
 
-// Kind says whether an alarm concerns the export, the labels or an attempt.
+// Kind says what an alarm is about.
 type Kind int
 
 // The kinds of alarms.
 const (
-	Export  Kind = iota // the export looks wrong, usually compared with the previous month
-	Fall                // the number of accounts labelled as reported fell sharply
-	Key                 // an attempt has abandoned its key
-	Mangled             // there is no model, and a spreadsheet appears to have changed the ids of reports
+	Unknown  Kind = iota // a stored alarm that this release cannot interpret; treated like a Change
+	Change               // a figure of the export differs from the previous month's
+	Doubling             // two files of the export have the same payments
+	Fall                 // the number of accounts labelled as reported fell sharply
+	Mangled              // there is no model, and a spreadsheet appears to have changed the ids of reports
+	Key                  // an attempt has abandoned its key
 )
 
-// Alarm describes one anomaly. Two alarms are equal if they have the same message.
+// Alarm describes one anomaly. Alarms can be compared with ==.
 type Alarm struct {
-	Kind    Kind
-	Subject string // what was measured, without the figures; a prefix of Message
-	Message string // full human-readable text
+	Kind Kind
+
+	// Before and Now are the figures of a Change or a Fall, rounded as they are shown. For Mangled,
+	// Now is the number of lost reports.
+	Before, Now string
+
+	Figure string // what a Change has measured, such as "days covered"
+	Cause  string // the likely cause of a Change
+	Abort  Abort  // how the attempt of a Key alarm ended
+
+	reason string // the abort's reason, quoted; empty if release 0.7.0 stored the alarm
+	text   string // the stored text of an Unknown alarm
 }
 
-// fallSubject is the prefix that identifies a stored message as a [Fall] alarm. It must not change,
-// since earlier releases also rely on it.
-const fallSubject = "the reported accounts in the labels fell"
+// Abort describes the end of an attempt whose key generation had begun.
+type Abort struct {
+	By      string // the sender of the abort
+	Session string
+	Round   int
+	Unfit   bool // whether a bank reports that the key failed verification
+}
 
 // NewFall returns the alarm about a fall in the number of reported accounts.
 func NewFall(from, to int) Alarm {
-	message := fmt.Sprintf("%s from %d to %d: lines are missing, or the word for a report has changed",
-		fallSubject, from, to)
-	return Alarm{Kind: Fall, Subject: fallSubject, Message: message}
+	return Alarm{Kind: Fall, Before: strconv.Itoa(from), Now: strconv.Itoa(to)}
 }
-
-// mangledSubject is the prefix that identifies a stored message as a [Mangled] alarm.
-const mangledSubject = "the labels train no model"
 
 // NewMangled returns the alarm about reports that are lost for training.
-func NewMangled(reports int) Alarm {
-	message := fmt.Sprintf("%s: a spreadsheet seems to have dropped leading zeros or rounded the id in %d of the "+
-		"reports. Restore the ids as text", mangledSubject, reports)
-	return Alarm{Kind: Mangled, Subject: mangledSubject, Message: message}
+func NewMangled(reports int) Alarm { return Alarm{Kind: Mangled, Now: strconv.Itoa(reports)} }
+
+// NewKey returns the alarm about an attempt that has abandoned its key. The reason is that of the
+// abort, and may name the bank that is at fault.
+func NewKey(abort Abort, reason string) Alarm {
+	return Alarm{Kind: Key, Abort: abort, reason: strconv.Quote(reason)}
 }
 
-// keySubject is the prefix that identifies a stored message as a [Key] alarm.
-const keySubject = "a key was abandoned"
-
-// NewKey returns the alarm about an attempt that has abandoned its key, as described by details.
-// The reason is that of the abort, and may name the bank that is at fault.
-func NewKey(details, reason string) Alarm {
-	message := fmt.Sprintf("%s: %s. The abort gave the reason %q", keySubject, details, reason)
-	return Alarm{Kind: Key, Subject: keySubject, Message: message}
-}
-
-// HasKey reports whether l contains the [Key] alarm a. Release 0.7.0 stored it without the reason.
-func (l List) HasKey(a Alarm) bool {
-	return slices.ContainsFunc(l.OfKind(Key), func(old Alarm) bool { return strings.HasPrefix(a.Message, old.Message) })
-}
-
-// NewExport builds an alarm from a message sent by the child process that converts exports.
-func NewExport(message string) Alarm {
-	subject, _, _ := strings.Cut(message, ": ")
-	return Alarm{Kind: Export, Subject: subject, Message: message}
-}
-
-// IsDoubling reports whether a is the [Export] alarm about two files with the same payments.
-func (a Alarm) IsDoubling() bool {
-	return strings.HasPrefix(a.Message, "a quarter or more of the rows repeat")
-}
-
-// MarshalText encodes the alarm as its message.
-func (a Alarm) MarshalText() ([]byte, error) { return []byte(a.Message), nil }
-
-// UnmarshalText reconstructs an alarm from a message stored by any release.
-func (a *Alarm) UnmarshalText(text []byte) error {
-	if message := string(text); strings.HasPrefix(message, fallSubject) {
-		*a = Alarm{Kind: Fall, Subject: fallSubject, Message: message}
-	} else {
-		*a = NewExport(message)
-	}
-	switch a.Subject {
-	case keySubject:
-		a.Kind = Key
-	case mangledSubject:
-		a.Kind = Mangled
-	}
-	return nil
+// SameSubject reports whether a and b are equal apart from their figures and causes.
+func (a Alarm) SameSubject(b Alarm) bool {
+	return a.Kind == b.Kind && a.Figure == b.Figure && a.Abort == b.Abort && a.text == b.text
 }
 
 // List holds a month's alarms. It is nil if there are none.
 type List []Alarm
 
-// OfKind returns the alarms of one kind.
-func (l List) OfKind(kind Kind) (found List) {
+// Contains reports whether l contains a. An alarm that release 0.7.0 stored without the abort's
+// reason matches any reason.
+func (l List) Contains(a Alarm) bool {
+	withoutReason := a
+	withoutReason.reason = ""
+	return slices.Contains(l, a) || slices.Contains(l, withoutReason)
+}
+
+// OfKind returns the alarms whose kind is in kinds.
+func (l List) OfKind(kinds ...Kind) (found List) {
 	for _, a := range l {
-		if a.Kind == kind {
+		if slices.Contains(kinds, a.Kind) {
 			found = append(found, a)
 		}
 	}
 	return found
 }
 
-// Messages returns the message of each alarm.
-func (l List) Messages() (messages []string) {
+// OfExport returns the alarms that converting the export has raised.
+func (l List) OfExport() List { return l.OfKind(Unknown, Change, Doubling) }
+
+// Texts returns the text of each alarm.
+func (l List) Texts() (texts []string) {
 	for _, a := range l {
-		messages = append(messages, a.Message)
+		texts = append(texts, a.String())
 	}
-	return messages
+	return texts
 }

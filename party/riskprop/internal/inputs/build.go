@@ -70,7 +70,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		return err
 	}
 	dir := filepath.Join(stage, b.Config.Name)
-	found := findings{alarms: old.Alarms.OfKind(alarm.Export), warnings: old.Warnings, history: old.History}
+	found := findings{alarms: old.Alarms.OfExport(), warnings: old.Warnings, history: old.History}
 	listed := b.Exports.Rehash(month)
 	files, sameFiles := b.Exports.contentDigest(month, b.Folders.Dir(month), old)
 	if damage := store.CheckData(b.Folders.Dir(month), store.DataFiles...); damage != nil {
@@ -181,7 +181,7 @@ func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Re
 	earlier := month != b.Month
 	isNew := func(a alarm.Alarm) bool {
 		return !slices.ContainsFunc(old.Alarms, func(known alarm.Alarm) bool {
-			return known == a || (earlier && known.Subject == a.Subject)
+			return known == a || (earlier && known.SameSubject(a))
 		})
 	}
 	if record.Alarms != nil && !slices.ContainsFunc(record.Alarms, isNew) {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"riskprop/party/internal/step"
-	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/store"
 )
@@ -87,7 +86,7 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 	if err != nil || (!record.Exists() && store.Exists(b.Folders.Dir(month))) {
 		return step.Step{Kind: step.Usable}, err
 	}
-	record.Alarms = record.Alarms.OfKind(alarm.Export) // alarms about labels do not make the export unusable
+	record.Alarms = record.Alarms.OfExport() // alarms about labels do not make the export unusable
 	s := step.Snapshot{Mode: step.History, Record: record}
 	// Rebuild a month only if no session has used its data and it is at most store.HistoryMonths
 	// before b.Month.

@@ -57,9 +57,8 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 	}
 	found.warnings = append([]string{}, reply.Warnings...) // never nil; see step.Record
 	changes := 0
-	for _, message := range reply.Alarms {
-		a := alarm.NewExport(message)
-		if !a.IsDoubling() {
+	for _, a := range reply.Alarms {
+		if a.Kind != alarm.Doubling {
 			changes++
 		} else if b.hasRunWithout(a, month, dir) {
 			continue
@@ -111,7 +110,7 @@ func (b *Builder) WarnOfAlarms(month store.Month) {
 		return
 	}
 	for _, a := range record.Alarms {
-		b.Notifier.WarnOnce("alarm in %s: %s", month, a.Message)
+		b.Notifier.WarnOnce("alarm in %s: %s", month, a)
 	}
 	remedy := fmt.Sprintf("correct its export or the one before it or, unless this is a dry run, "+
 		"run riskprop monthly --month %s --accept %s", month, record.AlarmCode())

@@ -94,7 +94,7 @@ func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten con
 	if lost := peak - (len(s.reported) - s.forgotten); lost >= minFall && 4*lost > peak {
 		o.State.Lost = lost
 		o.Fall = new(alarm.NewFall(peak, peak-lost))
-		o.notices = append(o.notices, o.Fall.Message+". If that is right, call riskprop monthly --accept")
+		o.notices = append(o.notices, o.Fall.String()+". If that is right, call riskprop monthly --accept")
 	}
 	o.TrainingDigest = trainingDigest(s.reported)
 	o.Digest = store.Digest(fmt.Append(hashEvents(j.Events), j.Layout, o.notices, s.labels.Notices))

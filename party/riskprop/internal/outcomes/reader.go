@@ -178,7 +178,7 @@ func (r *Reader) notifyChange(o *Snapshot) {
 			notices = append(notices, "cannot read "+strings.TrimPrefix(place, "cannot read: "))
 		}
 		if o.Fall != nil {
-			notices = append(notices, o.Fall.Message)
+			notices = append(notices, o.Fall.String())
 		}
 	}
 	if errors.Is(o.Journal.Err(), mangled.Err) {

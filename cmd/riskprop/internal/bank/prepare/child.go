@@ -9,6 +9,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/export"
+	"riskprop/party/month/alarm"
 )
 
 // Child is the hidden prepare-export command, which [export.Prepare] runs in a child process to
@@ -50,11 +51,10 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 	reply.Read = result.Read
 	reply.Kept = result.Kept
 	for _, a := range totals.Alarms {
-		reply.Alarms = append(reply.Alarms, a.Message)
+		reply.Alarms = append(reply.Alarms, a.Value)
 	}
-	if result.ExportedTwice { // the wording must not change, or accepted alarms would be raised again
-		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
-			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
+	if result.ExportedTwice {
+		reply.Alarms = append(reply.Alarms, alarm.Alarm{Kind: alarm.Doubling})
 	}
 	totals.Alarms = nil // already in the reply; keep report from repeating them as warnings
 	return reply, o.report(u, result, nil)

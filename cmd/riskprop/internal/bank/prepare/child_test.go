@@ -59,7 +59,7 @@ func TestPrepareInChildProcess(t *testing.T) {
 	}
 	r = prepare("2026-11", filepath.Join(dir, "2026-10/bob"), payments("2026-11", 500))
 	repeated := func(alarm string) bool { return strings.Contains(strings.Join(r.Warnings, ""), alarm) }
-	if r.Error != "" || r.Alarms == nil || slices.ContainsFunc(r.Alarms, repeated) {
+	if r.Error != "" || r.Alarms == nil || slices.ContainsFunc(r.Alarms.Texts(), repeated) {
 		t.Errorf("amounts in cents: %+v", r)
 	}
 	r = prepare("2026-12", "", payments("2026-12", 5)+payments("2026-12", 5))

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/export"
+	"riskprop/party/month/alarm"
 	"riskprop/party/partytest/long"
 )
 
@@ -93,8 +94,7 @@ func TestAlarmAboutTwoFilesWithTheSamePayments(t *testing.T) {
 					Previous:   previous, Out: filepath.Join(dir, month),
 				})
 				clitest.Check(t, err)
-				doubled := func(alarm string) bool { return strings.Contains(alarm, "two files") }
-				if reply.Error != "" || slices.ContainsFunc(reply.Alarms, doubled) != c.want {
+				if reply.Error != "" || reply.Alarms.Contains(alarm.Alarm{Kind: alarm.Doubling}) != c.want {
 					t.Errorf("%s: %+v", month, reply)
 				}
 				named := func(warning string) bool { return strings.Contains(warning, "a.csv and ") }

@@ -175,7 +175,7 @@ func reportFolders(u *ui.UI, folders []convert.Folder) {
 		bank := human.Printable(f.Bank)
 		table.Add(bank, strconv.Itoa(f.Accounts), strconv.Itoa(f.Transactions))
 		for _, a := range f.Record.Alarms {
-			u.Warn("a large change at %s: %s", bank, a.Message)
+			u.Warn("a large change at %s: %s", bank, a.Value)
 		}
 		if f.Record.Alarms != nil && len(f.Record.Alarms) == 0 {
 			u.Say("No large change from last month at %s.", bank)

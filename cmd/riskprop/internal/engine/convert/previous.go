@@ -16,16 +16,17 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/human"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/month/alarm"
 	"riskprop/party/store"
 )
 
 // Alarm describes a suspicious result of comparing an export with last month's, usually a large
 // change.
 type Alarm struct {
-	Figure   string  `json:"figure"`
-	Previous float64 `json:"previous"`
-	Now      float64 `json:"now"`
-	Message  string  `json:"message"`
+	Figure   string      `json:"figure"`
+	Previous float64     `json:"previous"`
+	Now      float64     `json:"now"`
+	Value    alarm.Alarm `json:"message"` // stored as its text
 }
 
 // reconcile computes the Record for bank. If previous names a folder, it compares the result with
@@ -98,9 +99,9 @@ func differ(a, b Figure, factor float64) bool {
 }
 
 func (r *Record) raise(name string, was, is float64, what, cause string) {
-	text := fmt.Sprintf("%s: %s, against %s last month; likely cause: %s",
-		what, formatFigure(is), formatFigure(was), cause)
-	r.Alarms = append(r.Alarms, Alarm{name, was, is, text})
+	change := alarm.Alarm{Kind: alarm.Change, Figure: what, Before: formatFigure(was), Now: formatFigure(is)}
+	change.Cause = cause
+	r.Alarms = append(r.Alarms, Alarm{name, was, is, change})
 }
 
 // compare sets r.Alarms by comparing r with last month's record.

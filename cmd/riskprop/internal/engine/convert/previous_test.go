@@ -72,8 +72,8 @@ func alarmsOf(t *testing.T, month time.Month, entries []entry, out, previous str
 	o.wantSuccess(t)
 	for _, a := range checkKept(t, out+"/a").Alarms {
 		figures += " " + a.Figure
-		messages += a.Message
-		if !strings.Contains(o.stderr, a.Message) {
+		messages += a.Value.String()
+		if !strings.Contains(o.stderr, a.Value.String()) {
 			t.Errorf("no warning of %+v", a)
 		}
 	}
