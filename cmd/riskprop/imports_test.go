@@ -21,8 +21,9 @@ import (
 func layers() []struct{ name, roots string } {
 	return []struct{ name, roots string }{
 		{"log", "bus"},
-		{"base", `schema crypto exampledata party/ledger/tabular party/ledger/internal party/dates party/human
-			party/parallel party/internal/snapshot party/partytest/long party/partytest/hermetic`},
+		{"base", `schema crypto exampledata party/ledger/tabular party/ledger/internal party/ledger/warning
+			party/dates party/human party/parallel party/internal/snapshot
+			party/partytest/long party/partytest/hermetic`},
 		{"core", `party/. party/keygen party/propagate party/month party/ledger party/plain party/partytest
 			party/internal/job party/internal/step party/internal/mangled`},
 		{"driver", "party/node"},

@@ -10,6 +10,7 @@ import (
 	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/parallel"
 	"riskprop/party/store"
 )
@@ -118,18 +119,19 @@ func (r *Result) Summary() string {
 }
 
 // Warnings describes problems in the input files that leave the cases incomplete or wrong.
-func (r *Result) Warnings() []string {
+func (r *Result) Warnings() warning.List {
 	r.factCache.prepareFacts()
 	warnings := slices.Clip(r.ledger.Payments.Warnings)
 	if _, err := r.factCache.causes(); err != nil {
-		warnings = append(warnings, err.Error())
+		warnings = append(warnings, warning.New(warning.Model, "%v", err))
 	}
-	if warning := r.ModelWarning(); warning != "" {
-		warnings = append(warnings, warning)
+	if text := r.ModelWarning(); text != "" {
+		warnings = append(warnings, warning.New(warning.Model, "%s", text))
 	}
 	if r.reranked {
-		warnings = append(warnings, r.Run.FileName(store.ScoresFile)+" has rounded or changed scores that no longer "+
-			"give its ranks, so the alerts may be wrong: rename the file, and run the month or session again")
+		warnings = append(warnings, warning.New(warning.ChangedScores, "%s has rounded or changed scores that no "+
+			"longer give its ranks, so the alerts may be wrong: rename the file, and run the month or session again",
+			r.Run.FileName(store.ScoresFile)))
 	}
 	return warnings
 }

@@ -253,7 +253,7 @@ func TestUnknownAccountWithAnOutcome(t *testing.T) {
 			t.Fatal(err)
 		}
 		labels, err := ReadLabels(dir, l)
-		if err != nil || len(labels.Warnings) != 1 || !strings.Contains(labels.Warnings[0], "7001") {
+		if err != nil || len(labels.Warnings) != 1 || !strings.Contains(labels.Warnings[0].Detail, "7001") {
 			t.Errorf("%s: %q, %v", label, labels.Warnings, err)
 		}
 	}

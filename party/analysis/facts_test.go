@@ -209,7 +209,7 @@ func TestDamagedReasons(t *testing.T) {
 	} {
 		r := withReasons(t, outlierBooks(), text)
 		place = filepath.Join(r.Folder, store.ReasonsFile) + place
-		if warnings := r.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], place) {
+		if warnings := r.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0].String(), place) {
 			t.Errorf("%q: the warnings %q lack %s", text, warnings, place)
 		}
 		out := publish(t, r)

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/warning"
 )
 
 // ReadLabels reads the labels for the data folder dir; see [config.LabelsOf]. Labels record alert
@@ -20,7 +21,7 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	}
 	labels := journal.Labels(l)
 	if err := journal.DateErr(); err != nil {
-		labels.Warnings = append(labels.Warnings, err.Error())
+		labels.Warnings = append(labels.Warnings, warning.New(warning.Label, "%v", err))
 		labels.Notices = append(labels.Notices, err.Error())
 	}
 	warnings, notices := journal.Doubts(l, labels, time.Now().Format(time.DateOnly))

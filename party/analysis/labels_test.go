@@ -15,7 +15,7 @@ import (
 func labelledPage(t *testing.T, lines string) (page, warnings string) {
 	t.Helper()
 	r := labelledResult(t, lines)
-	return requestTexts(t, r.ReportFiles(""))[store.ReportFile], strings.Join(r.Labels.Warnings, "\n")
+	return requestTexts(t, r.ReportFiles(""))[store.ReportFile], strings.Join(r.Labels.Warnings.Texts(), "\n")
 }
 
 func labelledResult(t *testing.T, lines string) *analysis.Result {

@@ -40,7 +40,8 @@ func TestOriginOfInitialScores(t *testing.T) {
 			}
 		}
 		want := c.fromModel != ""
-		warned, shown := slices.Contains(r.Warnings(), r.ModelWarning()), publish(t, r).page.find("#model") != nil
+		warned := slices.Contains(r.Warnings().Texts(), r.ModelWarning())
+		shown := publish(t, r).page.find("#model") != nil
 		if warned != want || shown != want {
 			t.Errorf("%s: the weak model is in the warnings: %v, in the report: %v", name, warned, shown)
 		}

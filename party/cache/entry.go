@@ -23,7 +23,7 @@ import (
 )
 
 // version must change whenever the layout or meaning of an entry does.
-const version = 3
+const version = 4
 
 // build returns an identifier for this build. Unversioned and dirty builds are identified by the
 // executable's size and modification time.

@@ -3,11 +3,11 @@ package cache
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"riskprop/party/internal/snapshot"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/warning"
 )
 
 // Prepared holds a month of data written by "riskprop prepare", before its accounts are rescored.
@@ -41,10 +41,10 @@ func (p *Prepared) parkLedger(f ledger.Files) *ledger.Payments {
 		return nil
 	}
 	accounts, _ := f.Accounts.Open()
-	citesAccounts := func(warning string) bool { return strings.HasPrefix(warning, accounts) }
+	citesAccounts := func(w warning.Warning) bool { return w.File == accounts }
 	// Do not cache a ledger with warnings about the accounts file, because rescoring can change the
 	// line numbers that they cite.
-	if !slices.ContainsFunc(slices.Concat(l.Warnings, l.SessionWarnings("")), citesAccounts) {
+	if !slices.ContainsFunc(slices.Concat(l.Findings, l.SessionWarnings("")), citesAccounts) {
 		p.parked = new(p.reader.ledgerEntry(f, p.args))
 		p.parked.store(func(c *snapshot.Codec) { l.Snapshot(c, f) })
 	}

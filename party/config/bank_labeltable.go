@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/warning"
 )
 
 // isTable reports whether data starts with the xlsx or Parquet magic bytes.
@@ -38,7 +39,10 @@ func (s LabelSource) readTable(path string, f ledger.JournalFormat) (*ledger.Jou
 	text, readErr := io.ReadAll(io.LimitReader(output, maxLabelsFile))
 	_ = output.Close() // stops the child if it is still writing
 	rows, last, _ := bytes.Cut(text, []byte{0})
-	var reply struct{ Warnings, Problems []string }
+	var reply struct {
+		Warnings warning.List
+		Problems []string
+	}
 	if err := cmp.Or(child.Wait(), readErr, json.Unmarshal(last, &reply)); err != nil {
 		return nil, fmt.Errorf("%s failed while reading %s (%w): check that the program is from this release, "+
 			"and that the labels are at most %d MiB as text", child.Path, path, err, maxLabelsFile>>20)

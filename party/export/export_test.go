@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/ledger/warning"
 	_ "riskprop/party/partytest/hermetic"
 )
 
@@ -101,10 +102,11 @@ func TestLongestReplyFits(t *testing.T) {
 	var out bytes.Buffer
 	long := strings.Repeat("\x00", 2*maxText)
 	must(t, Serve(t.Context(), in, &out, func(_ context.Context, r Request) Reply {
-		return Reply{Warnings: append(slices.Repeat([]string{long}, 1000), r.Bank), Error: long}
+		warnings := slices.Repeat(warning.List{warning.New(warning.Data, "%s", long)}, 1000)
+		return Reply{Warnings: append(warnings, warning.New(warning.Data, "%s", r.Bank)), Error: long}
 	}))
 	reply, err := receive[Reply](&out, nil)
-	if err != nil || slices.Index(reply.Warnings, "bob") != maxWarnings {
+	if err != nil || slices.Index(reply.Warnings.Texts(), "bob") != maxWarnings {
 		t.Errorf("%d warnings, %v", len(reply.Warnings), err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"unicode/utf8"
 
+	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 )
 
@@ -41,11 +42,11 @@ type Request struct {
 
 // Reply is the outcome of a [Request]. Warnings and Error may name accounts.
 type Reply struct {
-	Read     int        `json:"read"`               // number of rows read
-	Kept     int        `json:"kept"`               // number of rows included in the output
-	Alarms   alarm.List `json:"alarms,omitempty"`   // anomalies, such as large changes from an earlier month
-	Warnings []string   `json:"warnings,omitempty"` // other problems, and any details that explain Error
-	Error    string     `json:"error,omitempty"`    // why the export was rejected
+	Read     int          `json:"read"`               // number of rows read
+	Kept     int          `json:"kept"`               // number of rows included in the output
+	Alarms   alarm.List   `json:"alarms,omitempty"`   // anomalies, such as large changes from an earlier month
+	Warnings warning.List `json:"warnings,omitempty"` // other problems, and any details that explain Error
+	Error    string       `json:"error,omitempty"`    // why the export was rejected
 }
 
 // envelope wraps each message. Its format is the same in all protocol versions.
@@ -181,11 +182,12 @@ func (r Reply) shortened() Reply {
 	all := r.Warnings
 	r.Warnings = nil
 	if omitted := len(all) - maxWarnings; omitted > 0 { // drop the earliest, since the last ones explain r.Error
-		r.Warnings = []string{fmt.Sprintf("earlier warnings omitted (run riskprop prepare to see them): %d", omitted)}
+		const text = "earlier warnings omitted (run riskprop prepare to see them): %d"
+		r.Warnings = warning.List{warning.New(warning.Omitted, text, omitted)}
 		all = all[omitted:]
 	}
-	for _, warning := range all {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%.*s", maxText, warning))
+	for _, w := range all {
+		r.Warnings = append(r.Warnings, warning.New(w.Kind, "%.*s", maxText, w))
 	}
 	r.Error = fmt.Sprintf("%.*s", maxText, r.Error)
 	return r

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"riskprop/party/ledger/warning"
 )
 
 // month is a calendar month encoded as YYYYMM, or 0 if unknown or invalid.
@@ -67,19 +69,20 @@ func (l *Ledger) month() month {
 
 // SessionWarnings returns warnings about using l in a session for the given month. It warns about
 // unreadable dates, a minimum amount that excludes most edges, and [Ledger.Isolation]. With
-// [Rules.Reconcile], it also warns about ids formatted as numbers, such as 4100123.0.
-func (l *Ledger) SessionWarnings(covers string) []string {
+// [Rules.Reconcile], it also warns about ids formatted as numbers, such as 4100123.0. None of
+// the warnings is private.
+func (l *Ledger) SessionWarnings(covers string) warning.List {
 	list := slices.Clone(l.idWarnings)
 	if l.isolation != "" {
-		list = append(list, l.isolation)
+		list = append(list, warning.New(warning.Misfit, "%s", l.isolation))
 	}
 	if rows := l.months[0]; rows > 0 && parseMonth(covers) != 0 {
-		list = append(list, fmt.Sprintf("%s: the dates of %d rows cannot be compared with %s, "+
-			"which the session covers: use the format YYYY-MM-DD", l.datedFile, rows, covers))
+		list = append(list, warning.In(warning.Misfit, l.datedFile, "the dates of %d rows cannot be compared with "+
+			"%s, which the session covers: use the format YYYY-MM-DD", rows, covers))
 	}
 	if l.mostlySmall() {
-		list = append(list, fmt.Sprintf("min_amount is %s and excludes most edges between accounts (%d): "+
-			"check that it is in the currency unit of the data", l.Rules.MinAmount, l.Counts.Small))
+		list = append(list, warning.New(warning.Misfit, "min_amount is %s and excludes most edges between accounts "+
+			"(%d): check that it is in the currency unit of the data", l.Rules.MinAmount, l.Counts.Small))
 	}
 	return list
 }

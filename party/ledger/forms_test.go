@@ -105,7 +105,7 @@ func TestReadLabels(t *testing.T) {
 		l, _ := readAs(reconcile, "id,risk_score\n"+spacedIBAN+",0\n", goodHeader)
 		got, err := l.ReadLabels(File{"L.csv", []byte(text)})
 		if err != nil || !maps.Equal(got.ByID, map[string]string{id: "WAHR", "e": "smurfing", "f": Reported}) ||
-			len(got.Warnings) != 2 || !strings.Contains(got.Warnings[1], "smurfing") {
+			len(got.Warnings) != 2 || !strings.Contains(got.Warnings[1].Detail, "smurfing") {
 			t.Errorf("%+v, %v", got, err)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 )
 
 // Rounded is the error text for an id for which [IsRounded] returns true.
@@ -66,7 +67,7 @@ func (r *reader) warnOfID(t *Table, id string) {
 	switch {
 	case r.ledger.Rules.Reconcile:
 		if cause := numericIDWarning(id); cause != "" {
-			t.warnOnce(&r.ledger.idWarnings, cause)
+			t.warnOnce(&r.ledger.idWarnings, warning.NumericID, cause)
 		}
 	case tabular.IsPlaceholder(id), tabular.IsCaption(id):
 		t.warn("a word such as N/A or Total counts as an account in a version 1 session: " +

@@ -38,7 +38,7 @@ func TestIDsWrittenAsNumbers(t *testing.T) {
 		}
 		labels, err := l.ReadLabels(File{"L.csv", []byte("id,label\n" + cell + ",0\n")})
 		var places, want []string
-		for _, w := range append(l.SessionWarnings(""), labels.Warnings...) {
+		for _, w := range append(l.SessionWarnings(""), labels.Warnings...).Texts() {
 			if place, text, _ := strings.Cut(w, ": "); strings.Contains(text, cause) && !strings.Contains(text, id) {
 				places = append(places, place)
 			}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 )
 
 // Limits on the size of a labels file.
@@ -109,9 +110,9 @@ type Journal struct {
 	HasDates bool    // whether the file has a date column
 	Layout   JournalLayout
 
-	BadLines Problems // invalid lines, which produce no event
-	BadDates Problems // lines with invalid dates, which still produce events
-	Warnings []string // warnings from parsing, which may contain account ids
+	BadLines Problems     // invalid lines, which produce no event
+	BadDates Problems     // lines with invalid dates, which still produce events
+	Warnings warning.List // warnings from parsing, which may contain account ids
 
 	words map[string]map[string]int // line counts, keyed by Event.Meaning and then by Event.Word
 

@@ -183,7 +183,7 @@ func TestWithdrawnReportsCauseWarnings(t *testing.T) {
 		j := ReadJournal(File{"L", []byte(strings.ReplaceAll(text, " ", "\n"))}, JournalFormat{})
 		got := j.Labels(new(Ledger))
 		named := regexp.MustCompile(`^L:3: .*"x7".* line 2`).MatchString
-		if len(got.Reports) > 0 || !slices.ContainsFunc(got.Warnings, named) || got.Notices != nil {
+		if len(got.Reports) > 0 || !slices.ContainsFunc(got.Warnings.Texts(), named) || got.Notices != nil {
 			t.Errorf("%s: %+v", text, got)
 		}
 	}
@@ -194,7 +194,7 @@ func TestWithdrawnReportsCauseWarnings(t *testing.T) {
 	for i := range 1000 {
 		lines = append(lines, fmt.Sprintf("a%d,SAR\na%[1]d,cleared", i))
 	}
-	got := journalOf(lines...).Labels(new(Ledger)).Warnings
+	got := journalOf(lines...).Labels(new(Ledger)).Warnings.Texts()
 	if len(got) != 1000 || !strings.Contains(got[0], "a999") || !strings.Contains(got[999], `"a0"`) {
 		t.Error(got)
 	}
@@ -247,7 +247,7 @@ func TestOpenLinesWithoutEffectCauseWarnings(t *testing.T) {
 		place := fmt.Sprintf("L.csv:%d: ", len(rows)+1)
 		atLastLine := func(warning string) bool { return strings.HasPrefix(warning, place) }
 		got := journalOf(rows...).Labels(new(Ledger))
-		if slices.ContainsFunc(got.Warnings, atLastLine) != want || (got.Notices != nil) != want {
+		if slices.ContainsFunc(got.Warnings.Texts(), atLastLine) != want || (got.Notices != nil) != want {
 			t.Errorf("%s: %q", lines, got.Warnings)
 		}
 		export := "id,label,date,alert\n" + strings.Join(rows, ",1\n") + ",1"

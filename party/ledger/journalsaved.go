@@ -2,11 +2,11 @@ package ledger
 
 import (
 	"encoding/binary"
-	"fmt"
 	"hash/fnv"
 	"slices"
 
 	"riskprop/party/internal/mangled"
+	"riskprop/party/ledger/warning"
 )
 
 // outcomeKey identifies an event across versions of a labels file. With only id set, it represents
@@ -129,7 +129,7 @@ func describeOrigins(saved []string) string {
 
 // ambiguousIDs returns a warning for each new line whose id looks rounded, and could represent
 // several accounts in l. The warnings contain no ids.
-func (j *Journal) ambiguousIDs(l *Ledger) []string {
+func (j *Journal) ambiguousIDs(l *Ledger) warning.List {
 	if j.rounded == nil {
 		return nil
 	}
@@ -145,8 +145,8 @@ func (j *Journal) ambiguousIDs(l *Ledger) []string {
 		}
 	}
 	ambiguous := slices.DeleteFunc(slices.Clone(j.rounded), func(e Event) bool { return candidates[e.ID] < 2 })
-	return firstFew(j, ambiguous, shown, "new ids that look rounded", func(e Event) string {
-		return fmt.Sprintf("%s:%d: this new id looks rounded by a spreadsheet, and could mean any of %d accounts: "+
-			"if the report shows another id, enter that as text", j.Name, e.Line, candidates[e.ID])
+	return firstFew(j, ambiguous, shown, "new ids that look rounded", func(e Event) warning.Warning {
+		return warning.At(warning.NumericID, j.Name, e.Line, "this new id looks rounded by a spreadsheet, and could "+
+			"mean any of %d accounts: if the report shows another id, enter that as text", candidates[e.ID])
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 )
 
 // Reported is the label of an account that its bank has already reported as suspicious. The report
@@ -34,7 +35,7 @@ type Labels struct {
 	ByID     map[string]string // label by account id; see ParseLabels
 	Outcomes map[string]string // Reported or Cleared, for the accounts that have been investigated
 	Summary  string            // tells the user how each label was interpreted
-	Warnings []string          // user-facing warnings, such as unknown words and skipped lines
+	Warnings warning.List      // user-facing warnings, such as unknown words and skipped lines
 	Notices  []string          // warnings shown at the top of the results report
 	Layout   JournalLayout     // how to format new lines for the labels file
 

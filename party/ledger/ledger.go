@@ -56,6 +56,7 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/ledger/warning"
 )
 
 const (
@@ -136,7 +137,11 @@ type Ledger struct {
 	Accounts []Account // sorted by id; ids are unique
 	Edges    []Edge    // sorted by period, destination and source; endpoints at this bank are in Accounts
 	Counts   Counts    // statistics about the input; not part of the digest
-	Warnings []string  // user-facing warnings about the input; not part of the digest
+
+	// Findings holds the warnings about the input, and Warnings their texts. They may name
+	// accounts, and are not part of the digest.
+	Findings warning.List
+	Warnings []string
 
 	// Margin lists the edges with other members whose payments were booked just outside their
 	// period. It is sorted like Edges, and no edge is in both. Amounts are zero, and sources at
@@ -149,10 +154,16 @@ type Ledger struct {
 
 	graph *graph // replaces Edges and Margin in a compact ledger
 
-	idWarnings []string      // warnings about ids formatted as numbers; see SessionWarnings
+	idWarnings warning.List  // warnings about ids formatted as numbers; see SessionWarnings
 	isolation  string        // see Isolation
 	months     map[month]int // transaction rows per month (key 0: invalid dates); not part of the digest
 	datedFile  string        // name of the transactions file
+}
+
+// warn adds warnings to l without affecting copies of l.
+func (l *Ledger) warn(warnings ...warning.Warning) {
+	l.Findings = slices.Concat(l.Findings, warnings)
+	l.Warnings = l.Findings.Texts()
 }
 
 // Counts tallies the input that was excluded or treated specially.

@@ -2,12 +2,13 @@ package ledger
 
 import (
 	"cmp"
-	"fmt"
+	"errors"
 	"math"
 	"strings"
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/parallel"
 )
 
@@ -49,10 +50,10 @@ func (r *reader) addList(report bool) {
 func (p *paymentList) opener(open opener) opener {
 	return func(f Input, columns []string, required int) (*Table, error) {
 		t, err := open(f, append(columns, paymentColumns()...), required)
-		switch {
-		case err != nil && p.forReport:
-			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; until this is fixed, the report has no days or dates",
-				err))
+		switch duplicate, isDuplicate := errors.AsType[duplicateError](err); {
+		case isDuplicate && p.forReport:
+			duplicate.Detail += "; until this is fixed, the report has no days or dates"
+			p.Warnings = append(p.Warnings, duplicate.Warning)
 			return open(f, columns, required)
 		case err != nil, t.isStrict():
 		case p.forReport: // a stray quote in day, count or date must not invalidate the row
@@ -141,10 +142,11 @@ func (w *row) parseTime(t *Table) error {
 func (p *paymentList) add(t *Table, w *row) {
 	it := &w.item
 	if it.flaw != "" {
-		t.warnOnce(&p.Warnings, it.flaw)
+		t.warnOnce(&p.Warnings, warning.Data, it.flaw)
 	}
 	if it.badDate {
-		t.warnOnce(&p.Warnings, "a date in an unsupported format is not shown in the report: use YYYY-MM-DD")
+		t.warnOnce(&p.Warnings, warning.Data,
+			"a date in an unsupported format is not shown in the report: use YYYY-MM-DD")
 	}
 	likeWithdrawal := w.form != withdrawal && w.destination.number == 0 && strings.EqualFold(w.kind, Withdrawal)
 	unscoredPayer := w.source.own && !w.source.scored

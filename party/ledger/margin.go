@@ -24,7 +24,7 @@ func (r *reader) readMargin(f Input) error {
 	if err != nil {
 		return err
 	}
-	r.ledger.Warnings = append(r.ledger.Warnings, t.warnings()...)
+	r.ledger.warn(t.warnings()...)
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 )
 
 // An opener reads the header of f and returns a table for its rows. The header must contain every
@@ -54,6 +55,11 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 	return t, nil
 }
 
+// duplicateError reports a repeated column. It is only a warning if the column is optional.
+type duplicateError struct{ warning.Warning }
+
+func (e duplicateError) Error() string { return e.String() }
+
 // locate finds t.Columns in header and records their positions in t.Field.
 func (t *Table) locate(header []string, required int, find func(header []string, name string) []int) error {
 	for i, column := range t.Columns {
@@ -66,7 +72,7 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 			return &ValueError{Where: fmt.Sprintf("%s:%d: column %s is missing", t.Name, t.line, column), Err: err}
 		}
 		if len(fields) > 1 {
-			return fmt.Errorf("%s:%d: duplicate column %s: remove one", t.Name, t.line, column)
+			return duplicateError{warning.At(warning.Data, t.Name, t.line, "duplicate column %s: remove one", column)}
 		}
 		t.Field = append(t.Field, append(fields, -1)[0])
 	}
@@ -102,43 +108,32 @@ func (t *Table) collectErrors(next func() error) error {
 	return found.err()
 }
 
-// rowWarning is a warning with the line of its first occurrence and a count of occurrences.
-type rowWarning struct {
-	text        string
-	line, count int
-}
-
-// warn adds a warning about the current row.
-func (t *Table) warn(text string) {
-	if at := slices.IndexFunc(t.rowWarnings, func(d rowWarning) bool { return d.text == text }); at >= 0 {
-		t.rowWarnings[at].count++
+// warn adds a warning about the current row. Rows with the same problem share one warning.
+func (t *Table) warn(detail string) {
+	if at := slices.IndexFunc(t.rowWarnings, func(w warning.Warning) bool { return w.Detail == detail }); at >= 0 {
+		t.rowWarnings[at].Count++
 	} else if len(t.rowWarnings) < maxKept {
-		t.rowWarnings = append(t.rowWarnings, rowWarning{text, t.line, 1})
+		w := warning.Warning{Kind: warning.Data, File: t.Name, Line: t.line, Count: 1, Detail: detail}
+		t.rowWarnings = append(t.rowWarnings, w)
 	}
 }
 
-// warnOnce appends a warning about the current row to list, unless list already has that text for
-// this file.
-func (t *Table) warnOnce(list *[]string, text string) {
-	same := func(w string) bool { return strings.HasPrefix(w, t.Name) && strings.HasSuffix(w, text) }
+// warnOnce appends a warning about the current row to list, unless list already has that problem
+// for this file.
+func (t *Table) warnOnce(list *warning.List, kind warning.Kind, detail string) {
+	same := func(w warning.Warning) bool { return w.File == t.Name && w.Detail == detail }
 	if !slices.ContainsFunc(*list, same) {
-		*list = append(*list, fmt.Sprintf("%s:%d: %s", t.Name, t.line, text))
+		*list = append(*list, warning.At(kind, t.Name, t.line, "%s", detail))
 	}
 }
 
 // warnings returns the warnings so far about ignored columns and skipped or suspect rows.
-func (t *Table) warnings() (list []string) {
+func (t *Table) warnings() (list warning.List) {
 	if len(t.ignored) > 0 {
-		list = append(list, fmt.Sprintf("%s: columns ignored: %s", t.Name, QuoteAll(t.ignored)))
+		list = append(list, warning.In(warning.Data, t.Name, "columns ignored: %s", QuoteAll(t.ignored)))
 	}
 	if !t.isStrict() {
 		list = append(list, t.reader.Notes()...)
 	}
-	for _, d := range t.rowWarnings {
-		if d.count > 1 {
-			d.text += fmt.Sprintf(" (%d times)", d.count)
-		}
-		list = append(list, fmt.Sprintf("%s:%d: %s", t.Name, d.line, d.text))
-	}
-	return list
+	return append(list, t.rowWarnings...)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/ledger/warning"
 )
 
 // paymentColumns returns the names of the extra columns that are read for [Payments]. An invalid
@@ -43,7 +44,7 @@ type Payments struct {
 	Kinds     []string       // kind names; index 0 is "", also used for kinds beyond maxKinds
 	Currency  string         // currency of all amounts; empty if there is no currency column
 	In, Out   []fixed.Amount // totals received (including own funds) and paid, indexed like Ledger.Accounts
-	Warnings  []string       // warnings about skipped payments, days, counts and dates
+	Warnings  warning.List   // warnings about skipped payments, days, counts and dates
 }
 
 // Nobody returns the account number that represents all unidentified accounts.

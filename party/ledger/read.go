@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party/ledger/internal/idtable"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/parallel"
 )
 
@@ -203,7 +204,7 @@ func (r *reader) readAccounts(f Input, open opener) error {
 		r.add(t, w)
 		return nil
 	})
-	l.Warnings = append(l.Warnings, t.warnings()...)
+	l.warn(t.warnings()...)
 	l.Accounts = slices.Clone(l.Accounts) // release spare capacity
 	parallel.Sort(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
 	return err
@@ -282,10 +283,8 @@ func (r *reader) readTransactions(f Input, open opener) error {
 	if err != nil {
 		return err
 	}
-	l.Warnings = append(l.Warnings, t.warnings()...)
-	warn := func(format string, args ...any) {
-		l.Warnings = append(l.Warnings, t.Name+": "+fmt.Sprintf(format, args...))
-	}
+	l.warn(t.warnings()...)
+	warn := func(format string, args ...any) { l.warn(warning.In(warning.Data, t.Name, format, args...)) }
 	switch kinds := strings.Join(l.Rules.LeaveOut, ", "); {
 	case len(l.Rules.LeaveOut) == 0:
 	case !t.Has(kind):

@@ -4,10 +4,10 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"strings"
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/internal/snapshot"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/parallel"
 )
 
@@ -26,7 +26,7 @@ func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
 		c.Values(new(l.Digest()))
 	}
 	p, names := l.Payments, f.names()
-	c.Values(&names, &l.Bank, &l.Counts, &l.Warnings, &l.idWarnings, &l.isolation, &l.months,
+	c.Values(&names, &l.Bank, &l.Counts, &l.Findings, &l.idWarnings, &l.isolation, &l.months,
 		&p.Warnings, &p.Kinds, &p.Currency)
 	snapshot.Strings(c, &l.Accounts, func(a *Account) *string { return &a.ID })
 	snapshot.Records(c, &l.Accounts, encodeScores, decodeScores)
@@ -45,19 +45,19 @@ func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
 // in the snapshot.
 func (l *Ledger) restore(f Files, formerNames []string) {
 	p := l.Payments
-	for _, warnings := range [][]string{l.Warnings, l.idWarnings, p.Warnings} {
-		renameFiles(warnings, formerNames, f.names())
-	}
+	renameFiles(formerNames, f.names(), l.Findings, l.idWarnings, p.Warnings)
 	l.datedFile, _ = f.Transactions.Open()
-	warnings := slices.Clip(l.Warnings[:len(l.Warnings)-len(p.Warnings)])
+	own := l.Findings[:len(l.Findings)-len(p.Warnings)] // those of the payments come last
+	l.Findings = nil
+	l.warn(own...)
 	if !l.Rules.Itemize {
-		l.Warnings, l.Payments = warnings, nil
+		l.Payments = nil
 		l.graph.dropUnused(uint32(len(l.Accounts)))
 		return
 	}
 	p.Ledger = new(*l)
 	p.Ledger.graph, p.Ledger.Payments = nil, nil
-	p.Ledger.Warnings = warnings
+	l.warn(p.Warnings...)
 	p.Endpoints = make([]Endpoint, l.Endpoints())
 	parallel.Each(len(p.Endpoints), stride, func(i int) { p.Endpoints[i] = l.endpoint(uint32(i)) })
 }
@@ -92,14 +92,12 @@ func (f Files) names() (names []string) {
 	return names
 }
 
-// renameFiles replaces the file name from[k] with to[k] at the start of each warning. If several
-// names match, it uses the longest.
-func renameFiles(warnings, from, to []string) {
-	for i, warning := range warnings {
-		longest := 0
-		for k, name := range from {
-			if rest, found := strings.CutPrefix(warning, name); found && len(name) >= longest {
-				warnings[i], longest = to[k]+rest, len(name)
+// renameFiles makes the warnings that cite the file from[k] cite to[k].
+func renameFiles(from, to []string, lists ...warning.List) {
+	for _, list := range lists {
+		for i, w := range list {
+			if k := slices.Index(from, w.File); k >= 0 {
+				list[i].File = to[k]
 			}
 		}
 	}

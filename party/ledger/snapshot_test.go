@@ -59,6 +59,9 @@ func TestSnapshot(t *testing.T) {
 				t.Fatal(err)
 			}
 			want, _ := in("").Read(rules, "alice", banks)
+			if !slices.Equal(got.Findings, want.Findings) || !slices.Equal(got.idWarnings, want.idWarnings) {
+				t.Fatalf("got the warnings %#v, want %#v", got.Findings, want.Findings)
+			}
 			if describe(got) != describe(want) || got.Endpoints() > want.Endpoints() {
 				t.Fatalf("itemize %v: got\n%swant\n%s", rules.Itemize, describe(got), describe(want))
 			}
@@ -75,19 +78,11 @@ func (l Ledger) withoutPayments() *Ledger {
 // package cache.
 func TestSnapshotCoversAllFields(t *testing.T) {
 	for kind, want := range map[reflect.Type]int{
-		reflect.TypeFor[Ledger](): 14, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
+		reflect.TypeFor[Ledger](): 15, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
 		reflect.TypeFor[directory](): 4, reflect.TypeFor[Payments](): 8, reflect.TypeFor[Payment](): 8,
 	} {
 		if kind.NumField() != want {
 			t.Errorf("%v has %d fields, and its snapshot was written for %d", kind, kind.NumField(), want)
 		}
-	}
-}
-
-func TestRenameFilesWithCommonPrefix(t *testing.T) {
-	got := []string{"data.1:2: a", "data: b", "data.2: c", "other: d"}
-	renameFiles(got, []string{"data.1", "data", "data.2"}, []string{"A", "T", "M"})
-	if want := []string{"A:2: a", "T: b", "M: c", "other: d"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"cmp"
-	"slices"
 
 	"riskprop/party/parallel"
 )
@@ -70,7 +69,7 @@ func (r *reader) finish() *Ledger {
 		l.Payments = r.list.finish(final)
 		l.learnable = l.Rules.Reconcile && !r.list.needsReread && l.Payments.Warnings == nil &&
 			len(l.Payments.Kinds) < maxKinds
-		l.Warnings = slices.Concat(l.Warnings, l.Payments.Warnings)
+		l.warn(l.Payments.Warnings...)
 	}
 	return l
 }

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/party/ledger/internal/idtable"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 )
 
 // Table reads the rows of a CSV file, locating columns by name.
@@ -30,7 +31,7 @@ type Table struct {
 	reader               *tabular.Reader // lenient parser that replaces Rows; nil for strict CSV
 	size, estimatedLines int64           // file size in bytes, and estimated line count
 	line, idLine         int             // starting lines of the current row and of its id field
-	rowWarnings          []rowWarning
+	rowWarnings          warning.List
 
 	// dateField is the index in Row of the date column, or -1. It is located separately from
 	// Columns so that a duplicate or malformed date column does not cause the file to be rejected.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"riskprop/party/internal/step"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/inputs"
@@ -52,16 +53,16 @@ func (w *monthWork) reviewData() {
 	rules := propagate.Rules(manifest).WithHubLimit(w.Config.HubLimit)
 	l, err := w.reports.ReadLedger(w.dir, rules, w.terms.Consortium.Roster().Names())
 	if err != nil {
-		w.warnOfData([]string{err.Error()})
+		w.warnOfData(warning.List{warning.New(warning.Data, "%v", err)})
 		return
 	}
-	w.warnOfData(l.Warnings)
+	w.warnOfData(l.Findings)
 	outcomes := w.labels.Read()
 	labels := outcomes.Labels(l, func(string) bool { return false })
 	w.notifier.WarnRedacted(w.month, outcomes.Journal.Name, outcomes.Journal.Strangers(l, labels))
 }
 
-func (w *monthWork) warnOfData(warnings []string) {
+func (w *monthWork) warnOfData(warnings warning.List) {
 	w.notifier.WarnRedacted(w.month, "the data in "+w.dir, warnings)
 }
 

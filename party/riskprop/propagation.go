@@ -55,7 +55,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
 	if err == nil && r.warnOfData != nil {
-		r.warnOfData(l.Warnings)
+		r.warnOfData(l.Findings)
 	} else if err == nil && len(l.Warnings) > 0 { // report only the count, because the warnings name accounts
 		remedy := "read Ledger.Warnings in Trace.Loaded"
 		if _, onDisk := r.data.(Dir); onDisk {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 	"riskprop/schema"
 )
@@ -39,7 +40,7 @@ type Record struct {
 	History string `json:"history,omitempty"`
 	// Warnings holds the warnings about the export, which may name accounts. It is nil, rather than
 	// empty, if a release up to 0.8.0 prepared or last saved the month.
-	Warnings []string `json:"warnings,omitzero"`
+	Warnings warning.List `json:"warnings,omitzero"`
 
 	// Written describes the data files as they were built, by name. It omits totals.json, and is
 	// nil in releases up to 0.6.0.

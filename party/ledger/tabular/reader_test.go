@@ -109,7 +109,7 @@ func TestFormsGiveTheSameRows(t *testing.T) {
 			t.Errorf("%s: %s, %v", name, got, err)
 			continue
 		}
-		notes := r.Notes()
+		notes := r.Notes().Texts()
 		countMatches := len(notes) == min(1, len(c.note))
 		if !countMatches || (c.note != "" && !strings.HasSuffix(notes[0], c.note)) {
 			t.Errorf("%s: notes %q", name, notes)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"riskprop/party/ledger/warning"
 )
 
 const (
@@ -47,7 +49,7 @@ func (ns *notes) add(text string, line int) {
 
 // Notes returns warnings about rows skipped and assumptions made so far, one per cause. They give
 // the file name and line numbers, but no cell contents.
-func (r *Reader) Notes() []string {
+func (r *Reader) Notes() warning.List {
 	all := slices.Clone(r.notes)
 	if r.text != nil && r.text.escapeLine > 0 {
 		all.add(noteEscapes, r.text.escapeLine)
@@ -57,7 +59,7 @@ func (r *Reader) Notes() []string {
 			all.add(notePoint, c.line)
 		}
 	}
-	var list []string
+	var list warning.List
 	for _, n := range all {
 		lines := "line " + n.first[0]
 		if n.count > 1 {
@@ -66,11 +68,11 @@ func (r *Reader) Notes() []string {
 		if more := n.count - len(n.first); more > 0 {
 			lines += fmt.Sprintf(" and %d more", more)
 		}
-		list = append(list, fmt.Sprintf("%s: %s: %s", r.Name, lines, n.text))
+		list = append(list, warning.In(warning.Data, r.Name, "%s: %s", lines, n.text))
 	}
 	if r.FillsWorksheet() {
-		list = append(list, r.Name+": the table ends exactly at the last row of an Excel worksheet, "+
-			"so later rows were probably cut off: export it again without a spreadsheet")
+		list = append(list, warning.In(warning.Data, r.Name, "the table ends exactly at the last row of an Excel "+
+			"worksheet, so later rows were probably cut off: export it again without a spreadsheet"))
 	}
 	return list
 }

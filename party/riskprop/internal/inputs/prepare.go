@@ -11,6 +11,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/export"
 	"riskprop/party/human"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/sent"
@@ -21,7 +22,7 @@ import (
 // month's record.
 type findings struct {
 	alarms   alarm.List
-	warnings []string
+	warnings warning.List
 	history  string
 }
 
@@ -55,7 +56,7 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 		return findings{}, fmt.Errorf("%s maps a label column, which riskprop monthly does not read: remove it, "+
 			"and put the labels in %s", c.Monthly.Mapping, c.Monthly.Labels)
 	}
-	found.warnings = append([]string{}, reply.Warnings...) // never nil; see step.Record
+	found.warnings = append(warning.List{}, reply.Warnings...) // never nil; see step.Record
 	changes := 0
 	for _, a := range reply.Alarms {
 		if a.Kind != alarm.Doubling {

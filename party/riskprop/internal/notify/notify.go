@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/human"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/store"
 )
 
@@ -37,13 +38,13 @@ func SeeDetails(month store.Month) string {
 
 // WarnRedacted emits warnings in full if n.Detailed is set, and otherwise only their count. A dry
 // run of month must show them.
-func (n *Notifier) WarnRedacted(month store.Month, about string, warnings []string) {
+func (n *Notifier) WarnRedacted(month store.Month, about string, warnings warning.List) {
 	if !n.Detailed && len(warnings) > 0 {
-		count := human.Count(len(warnings), "warning")
-		warnings = []string{fmt.Sprintf("%s about %s: %s", count, about, SeeDetails(month))}
+		n.Notify(client.Warning, "%s about %s: %s", human.Count(len(warnings), "warning"), about, SeeDetails(month))
+		return
 	}
-	for _, warning := range warnings {
-		n.Notify(client.Warning, "%s", warning)
+	for _, w := range warnings {
+		n.Notify(client.Warning, "%s", w)
 	}
 }
 

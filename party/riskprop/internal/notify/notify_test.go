@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"riskprop/party/client"
+	"riskprop/party/ledger/warning"
 	_ "riskprop/party/partytest/hermetic"
 )
 
@@ -16,7 +17,7 @@ func TestOnlyDetailedMessagesNameAccounts(t *testing.T) {
 		n := Notifier{Detailed: detailed}
 		n.Progress = func(e client.Event) { said = append(said, e.Text) }
 		n.WarnRedacted("2026-11", "the labels", nil)
-		n.WarnRedacted("2026-11", "the labels", []string{"acc-1 is unknown"})
+		n.WarnRedacted("2026-11", "the labels", warning.List{warning.New(warning.Label, "acc-1 is unknown")})
 		said = append(said, n.Redact(errors.New("acc-1 is invalid"), SeeDetails("2026-11")).Error())
 		wrong := func(text string) bool { return strings.Contains(text, "acc-1") != detailed }
 		if len(said) != 2 || slices.ContainsFunc(said, wrong) {

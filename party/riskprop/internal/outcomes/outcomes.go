@@ -18,6 +18,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 	"riskprop/party/store"
 )
@@ -45,7 +46,7 @@ type Snapshot struct {
 	listed   int
 	notices  []string // messages shown in the generated report
 	summary  string
-	warnings []string
+	warnings warning.List
 }
 
 // Labels returns the outcomes of the accounts for which wanted returns true. The result includes

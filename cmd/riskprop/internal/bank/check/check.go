@@ -296,9 +296,9 @@ func (r *report) inspect(u *ui.UI, b bank, guessed bool, t terms) (*ledger.Ledge
 				"and a party writes no report", err))
 	}
 	nearCeiling, overCeiling := t.session.CheckAccounts(b.name, f.Accounts)
-	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.FolderWarnings(b.folder), t.session.Warnings,
-		nearCeiling, f.Cost.warnings(), l.SessionWarnings(t.Covers), t.session.ScaleWarnings(l),
-		analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
+	f.Warnings = slices.Concat(f.Warnings, labels.Warnings.Texts(), config.FolderWarnings(b.folder),
+		t.session.Warnings, nearCeiling, f.Cost.warnings(), l.SessionWarnings(t.Covers).Texts(),
+		t.session.ScaleWarnings(l), analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)
 	if !guessed && l.Isolation() == "" {

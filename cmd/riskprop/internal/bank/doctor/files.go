@@ -150,7 +150,8 @@ func (c *checker) checkData() {
 		report("data", "replace the files, or specify the session file with --session", "%v", err)
 		return
 	}
-	if warnings := slices.Concat(config.FolderWarnings(dir), l.SessionWarnings(covers), l.Warnings); len(warnings) > 0 {
+	warnings := slices.Concat(config.FolderWarnings(dir), l.SessionWarnings(covers).Texts(), l.Warnings)
+	if len(warnings) > 0 {
 		c.warn("data", "check whether this is intended", "%s: %s", dir, warnings[0])
 		return
 	}

@@ -152,7 +152,7 @@ func readMonth(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (le
 		return input, nil, err
 	}
 	l := features.Ledger
-	u.WarnEach(config.FolderWarnings(string(dir)), l.SessionWarnings(""), l.Warnings)
+	u.WarnEach(config.FolderWarnings(string(dir)), l.SessionWarnings("").Texts(), l.Warnings)
 	return input, features, nil
 }
 

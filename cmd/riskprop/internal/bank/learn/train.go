@@ -130,9 +130,9 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 			return e.Labels.ByID[id] != "" || e.Labels.Reports[id] != nil
 		})
 	})
-	j.WarnEach(m.Labels.Warnings)
+	j.WarnEach(m.Labels.Warnings.Texts())
 	if len(j.History) == 0 { // with --history, an unknown account may belong to another month
-		j.WarnEach(journal.Strangers(m.Ledger, m.Labels))
+		j.WarnEach(journal.Strangers(m.Ledger, m.Labels).Texts())
 	}
 	for id, word := range m.Labels.Words {
 		named := func(other string) bool { return strings.EqualFold(word, strings.TrimSpace(other)) }

@@ -9,6 +9,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/export"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 )
 
@@ -21,7 +22,9 @@ func (Child) Run(ctx context.Context) error {
 	return export.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, r export.Request) export.Reply {
 		var warnings []string
 		reply, err := handleRequest(ctx, ui.Collect(&warnings), r)
-		reply.Warnings = warnings
+		for _, text := range warnings {
+			reply.Warnings = append(reply.Warnings, warning.New(warning.Data, "%s", text))
+		}
 		if err != nil {
 			reply.Error = err.Error()
 		}

@@ -58,7 +58,7 @@ func TestPrepareInChildProcess(t *testing.T) {
 		t.Errorf("a first month: %+v", r)
 	}
 	r = prepare("2026-11", filepath.Join(dir, "2026-10/bob"), payments("2026-11", 500))
-	repeated := func(alarm string) bool { return strings.Contains(strings.Join(r.Warnings, ""), alarm) }
+	repeated := func(alarm string) bool { return strings.Contains(strings.Join(r.Warnings.Texts(), ""), alarm) }
 	if r.Error != "" || r.Alarms == nil || slices.ContainsFunc(r.Alarms.Texts(), repeated) {
 		t.Errorf("amounts in cents: %+v", r)
 	}

@@ -98,11 +98,11 @@ func TestAlarmAboutTwoFilesWithTheSamePayments(t *testing.T) {
 					t.Errorf("%s: %+v", month, reply)
 				}
 				named := func(warning string) bool { return strings.Contains(warning, "a.csv and ") }
-				if c.want && !slices.ContainsFunc(reply.Warnings, named) {
+				if c.want && !slices.ContainsFunc(reply.Warnings.Texts(), named) {
 					t.Errorf("%s: no warning names the files: %q", month, reply.Warnings)
 				}
 				identical := func(warning string) bool { return strings.Contains(warning, "rows identical") }
-				if c.warns && !slices.ContainsFunc(reply.Warnings, identical) {
+				if c.warns && !slices.ContainsFunc(reply.Warnings.Texts(), identical) {
 					t.Errorf("%s: no warning about identical rows: %q", month, reply.Warnings)
 				}
 				previous = filepath.Join(dir, month, "bob")

@@ -63,5 +63,5 @@ func (l Labels) convert(out *tabular.Writer) (warnings, problems []string) {
 		}
 		write(t.Line, row)
 	}
-	return t.Notes(), problems
+	return t.Notes().Texts(), problems
 }

@@ -204,7 +204,7 @@ func (in *Input) Edges() (count int) {
 // Warn prints the warnings about each bank's ledger.
 func (in *Input) Warn(u *ui.UI) {
 	for _, l := range in.Ledgers {
-		for _, w := range append(l.SessionWarnings(""), l.Warnings...) {
+		for _, w := range append(l.SessionWarnings("").Texts(), l.Warnings...) {
 			u.Warn("%s: %s", l.Bank, w)
 		}
 	}

@@ -61,7 +61,7 @@ func (u *UI) Labels(labels ledger.Labels) {
 		return
 	}
 	u.Note("%s", labels.Summary)
-	u.WarnEach(labels.Warnings)
+	u.WarnEach(labels.Warnings.Texts())
 }
 
 // leadsShown is the maximum number of accounts per bank that [UI.Leads] prints.

@@ -21,6 +21,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/ledger/warning"
 )
 
 // Options configures how a table is read. Options that do not apply to its format are ignored.
@@ -143,12 +144,12 @@ func (t *Table) Number(field int) (tabular.Number, error) {
 
 // Notes is like [tabular.Reader.Notes], but also warns about unread sheets that may contain a
 // table.
-func (t *Table) Notes() []string {
+func (t *Table) Notes() warning.List {
 	notes := t.Reader.Notes()
 	for _, sheet := range t.sheets {
 		if sheet != t.Sheet {
-			notes = append(notes, fmt.Sprintf("%s: the sheet %.31q has data but was not read: %s",
-				t.Name, sheet, sheetsRemedy))
+			notes = append(notes, warning.In(warning.Data, t.Name, "the sheet %.31q has data but was not read: %s",
+				sheet, sheetsRemedy))
 		}
 	}
 	return notes

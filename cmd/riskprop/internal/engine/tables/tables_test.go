@@ -354,7 +354,7 @@ func TestUnreadSheetsAreNamed(t *testing.T) {
 			return err
 		})
 		table := open(t, data, Options{Sheet: c.sheet, Options: tabular.Options{IsHeader: tabular.HasColumns("id")}})
-		notes := strings.Join(table.Notes(), "\n")
+		notes := strings.Join(table.Notes().Texts(), "\n")
 		if table.Sheet != "Sheet1" || strings.Contains(notes, `"More"`) != c.named ||
 			strings.Contains(notes, "Sheet1") {
 			t.Errorf("%v: read %s: %s", c, table.Sheet, notes)

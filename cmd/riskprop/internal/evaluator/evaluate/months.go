@@ -164,7 +164,7 @@ func readLaunderers(u *ui.UI, file *os.File, months []*month) error {
 			return fmt.Errorf("%s:%d: %w: correct or remove the line", r.Name, r.Line, err)
 		}
 	}
-	u.WarnEach(r.Notes())
+	u.WarnEach(r.Notes().Texts())
 	return nil
 }
 

@@ -161,7 +161,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	if err != nil {
 		return nil, err
 	}
-	u.WarnEach(config.FolderWarnings(string(o.Data)), l.SessionWarnings(""), l.Warnings)
+	u.WarnEach(config.FolderWarnings(string(o.Data)), l.SessionWarnings("").Texts(), l.Warnings)
 	warnEmptyPeriods(u, l)
 	labels, err := analysis.ReadLabels(string(o.Data), l)
 	if err != nil {

@@ -53,7 +53,7 @@ func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 		u.Warn("%v; until this is fixed, no customer is shown as reported", err)
 	}
 	u.Show("  computing typical account behaviour …")
-	u.WarnEach(r.Warnings())
+	u.WarnEach(r.Warnings().Texts())
 	account, ok := r.Find(o.ID)
 	if !ok {
 		return fmt.Errorf("%s has no account %s: check the spelling or, for an account at another bank, search %s",

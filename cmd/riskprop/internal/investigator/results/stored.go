@@ -126,7 +126,7 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 	if err := r.ReadLabels(); err != nil {
 		return nil, err
 	}
-	u.WarnEach(config.FolderWarnings(string(s.Data)), r.Labels.Warnings, r.Warnings())
+	u.WarnEach(config.FolderWarnings(string(s.Data)), r.Labels.Warnings.Texts(), r.Warnings().Texts())
 	if why := r.WhyEmpty(); why != "" {
 		u.Warn("%s", why)
 	}
