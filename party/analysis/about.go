@@ -19,7 +19,7 @@ func (r *Result) rowCounts() []row {
 		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
 		{"excluded: rows of a kind that the rules ignore", fmt.Sprint(left.Kinds)},
 		{"excluded: rows with payments to non-participating banks", fmt.Sprint(left.ToOutside)},
-		{"rows with payments from non-participating banks, which " + r.Run.Rules.outsideTreatment(),
+		{"rows with payments from non-participating banks, which " + outsideTreatment(r.Run.Rules),
 			fmt.Sprint(r.ledger.Counts.FromOutside)},
 		{"paying accounts without a score, whose payments are excluded",
 			fmt.Sprint(left.Unscored)},
@@ -107,8 +107,8 @@ func (r *Result) settings() []row {
 	list := []row{
 		{"Banks", human.List(run.Banks)}, {"Periods", fmt.Sprint(run.Periods)},
 		{"δ of each iteration", run.deltas()},
-		{"Rules", rules}, {"Payments from outside", run.Rules.outsideTreatment()},
-		{"Excluded payment kinds", run.Rules.excludedKinds()}, {"Software", "riskprop " + run.Software},
+		{"Rules", rules}, {"Payments from outside", outsideTreatment(run.Rules)},
+		{"Excluded payment kinds", excludedKinds(run.Rules)}, {"Software", "riskprop " + run.Software},
 	}
 	// The neighbourhood method has no δ, and ignores own funds and payments from non-member banks.
 	if run.Rules.Neighbourhood {

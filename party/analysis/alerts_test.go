@@ -29,7 +29,7 @@ func withSuspects(t *testing.T, rules ledger.Rules, suspects int) *Result {
 	for i := range suspects {
 		add(fmt.Sprintf("s%02d", i), 1, 0.99)
 	}
-	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1, Rules: Rules(rules),
+	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1, Rules: rules,
 		Parameters: map[string]string{"covers": "2026-11"}}
 	return newResult(run, read(t, rules.Itemized(), accounts.String(), ""), scores)
 }

@@ -151,7 +151,7 @@ func (r Run) settings() map[string]string {
 		"periods":             fmt.Sprint(r.Periods),
 		"banks":               strings.Join(r.Banks, ", "),
 		"own funds count":     fmt.Sprint(r.Rules.OwnFunds),
-		"left out":            r.Rules.excludedKinds(),
+		"left out":            excludedKinds(r.Rules),
 		"outside counts":      fmt.Sprint(r.Rules.Outside),
 		"other banks' scores": "known",
 		"min_sources":         cmp.Or(r.Parameters["min_sources"], "0"),
@@ -169,7 +169,7 @@ func (r Run) settings() map[string]string {
 }
 
 // inclusionKey encodes the banks and rules that determine which payments are included.
-func (r Run) inclusionKey() string { return fmt.Sprint(r.Banks, ledger.Rules(r.Rules).WithHubLimit(0)) }
+func (r Run) inclusionKey() string { return fmt.Sprint(r.Banks, r.Rules.WithHubLimit(0)) }
 
 // contents returns the run's data counts and shortened data digest, keyed by display name.
 func (r Run) contents() map[string]string {

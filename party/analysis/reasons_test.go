@@ -571,7 +571,7 @@ func (e reasonChecker) parseRank(ordinal string) int {
 // baselineRank returns an account's rank in the baseline, ignoring accounts whose joint scores are
 // withheld. An account with no risk ranks last.
 func (e reasonChecker) baselineRank(alone analysis.Account) int {
-	if alone.Final <= ledger.Rules(e.Run.Rules).Score(ledger.Account{}, 0).Final+1e-9 {
+	if alone.Final <= e.Run.Rules.Score(ledger.Account{}, 0).Final+1e-9 {
 		return e.parseRank("last")
 	}
 	place := 1

@@ -114,7 +114,8 @@ func TestOutsidePaymentsFollowRules(t *testing.T) {
 	for included, want := range map[bool]int{true: 0, false: 1} {
 		l := read(t, ledger.Rules{Outside: included}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
 		r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}})
-		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rowCounts(), row{"rows with payments from non-participating banks, which " + r.Run.Rules.outsideTreatment(), "1"}) {
+		name := "rows with payments from non-participating banks, which " + outsideTreatment(r.Run.Rules)
+		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rowCounts(), row{name, "1"}) {
 			t.Errorf("outside counts: %t, %+v, %+v", included, r.Run.LeftOut, r.rowCounts())
 		}
 	}

@@ -170,7 +170,7 @@ func TestSettingsDifferences(t *testing.T) {
 	if got, want := differences(minSources("0"), minSources("3")), []Difference{{"min_sources", "0", "3"}}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
-	leaveOut := func(kinds ...string) map[string]string { return Run{Rules: Rules{LeaveOut: kinds}}.settings() }
+	leaveOut := func(kinds ...string) map[string]string { return Run{Rules: ledger.Rules{LeaveOut: kinds}}.settings() }
 	if got, want := differences(leaveOut(), leaveOut("wages")), []Difference{{"left out", "none", "wages"}}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
