@@ -51,6 +51,7 @@ type fact struct {
 	claim    string // phrase without a subject, used in headings
 	lead     string // optional text that introduces claim in a heading
 	sentence string
+	example  string           // optional second sentence, which cites payments
 	rows     []ledger.Payment // payments cited in the sentence
 	others   endpoints        // counterparties whose payments the fact totals, if any
 	reported bool             // whether the accounts in others are reported customers
@@ -126,19 +127,27 @@ func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 			start = "It "
 		}
 		sentence := start + claim + " (typical here: " + usual + ")" + x.cite(k, account, f.rows) + "."
-		list = slices.Insert(list, at,
-			fact{factKind: k, claim: claim, sentence: sentence, rows: f.rows, strong: isStrong, weighed: weighed})
+		list = slices.Insert(list, at, fact{factKind: k, claim: claim, sentence: sentence,
+			example: x.example(k, account, f.rows), rows: f.rows, strong: isStrong, weighed: weighed})
 	}
 	return list
+}
+
+// example returns the sentence that follows a fact about a share of money passed on, with a leading
+// space. It returns "" for other facts.
+func (x explainer) example(k factKind, account uint32, rows []ledger.Payment) string {
+	if k.unit != "%" {
+		return ""
+	}
+	return fmt.Sprintf(" For example, %s came in %s, and %s went out %s.",
+		human.Roughly(rows[0].Amount), x.leg(account, rows[0]), human.Roughly(rows[1].Amount), x.leg(account, rows[1]))
 }
 
 // cite returns the end of a fact's sentence, which describes the payments in rows as evidence.
 func (x explainer) cite(k factKind, account uint32, rows []ledger.Payment) string {
 	switch {
-	case k.unit == "%":
-		return fmt.Sprintf(". For example, %s came in %s, and %s went out %s",
-			human.Roughly(rows[0].Amount), x.leg(account, rows[0]),
-			human.Roughly(rows[1].Amount), x.leg(account, rows[1]))
+	case k.unit == "%": // the fact's example cites them
+		return ""
 	case k.isPlainAmount() && rows != nil:
 		return ", " + x.leg(account, rows[0])
 	// Give the number and sizes of cash payments, which may have been split to avoid detection.

@@ -94,10 +94,18 @@ func (r *Result) Reasons(a Account) []string {
 	return x.reasons(a, x.facts(a))
 }
 
+// MainReason returns the first of a's [Result.Reasons], without any example of its payments.
+func (r *Result) MainReason(a Account) string {
+	x := r.explainer()
+	facts := x.facts(a)
+	facts[0].example = ""
+	return x.reasons(a, facts)[0]
+}
+
 func (x explainer) reasons(a Account, facts []fact) (list []string) {
 	weighed := false
 	for _, f := range facts {
-		list = append(list, f.sentence)
+		list = append(list, f.sentence+f.example)
 		weighed = weighed || f.weighed
 	}
 	causes, _ := x.causes() // Result.Warnings reports the error

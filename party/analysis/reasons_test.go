@@ -202,6 +202,9 @@ func TestReasonsMatchPayments(t *testing.T) {
 		for _, a := range x.Accounts {
 			fromModel := lines[a.ID] != nil || (len(lines) > 0 && !replaced[a.ID] && a.Initial < 1)
 			reasonChecker{x, a, fromModel, lines[a.ID], figures[a.ID], sorted}.check(t)
+			if want, _, _ := strings.Cut(x.Reasons(a)[0], " For example,"); x.MainReason(a) != want {
+				t.Errorf("the main reason of %s is %q, want %q", a.ID, x.MainReason(a), want)
+			}
 		}
 	})
 }

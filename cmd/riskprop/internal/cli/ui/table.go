@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"riskprop/party/analysis"
 	"riskprop/party/human"
@@ -94,7 +93,7 @@ func (u *UI) Leads(results ...*analysis.Result) {
 			return cmp.Compare(cmp.Or(a.Rank, math.MaxInt), cmp.Or(b.Rank, math.MaxInt)) // a withheld score has no rank
 		})
 		for _, e := range leads[:min(len(leads), leadsShown)] {
-			reason, _, _ := strings.Cut(r.Reasons(e.Account)[0], " For example,") // the report has the details
+			reason := r.MainReason(e.Account) // the report has the details
 			u.Say("  %s", tabular.Escape(fmt.Sprintf("%s at %s: %s", e.ID, r.Run.Bank, reason)))
 		}
 		if len(leads) == 0 {
