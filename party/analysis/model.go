@@ -82,6 +82,12 @@ func (r *Result) ModelWarning() string {
 	if causes, err := r.factCache.causes(); causes == nil && err == nil { // other scores have replaced the model's
 		return ""
 	}
-	return "the model of " + r.Run.Bank + " is hardly better than chance, yet its scores affect the ranking: " +
+	return WeakModel("the model of "+r.Run.Bank, "affect")
+}
+
+// WeakModel returns the warning about a model that is hardly better than chance. The verb is
+// "affect" or "will affect".
+func WeakModel(model, verb string) string {
+	return model + " is hardly better than chance, yet its scores " + verb + " the ranking: " +
 		"check a lead's payments before you rely on it"
 }

@@ -7,6 +7,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
 	"riskprop/party/learn"
 	"riskprop/party/store"
 )
@@ -17,8 +18,7 @@ func isWeak(q learn.Quality) bool { return q.AUC < 0.6 }
 // WarnOfChance warns if q shows that a model is weak. The warning refers to it as model.
 func WarnOfChance(u *ui.UI, q learn.Quality, model string) {
 	if isWeak(q) {
-		u.Warn("%s is hardly better than chance, yet its scores will affect the ranking: "+
-			"check a lead's payments before you rely on it", model)
+		u.Warn("%s", analysis.WeakModel(model, "will affect"))
 	}
 }
 
