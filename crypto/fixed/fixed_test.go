@@ -149,8 +149,8 @@ func TestImpossibleArgumentsPanic(t *testing.T) {
 		"income of no money":       func() { Weights(1, []Amount{{}, {}}, 40) },
 		"overflow of a sum":        func() { Amount{math.MaxUint64, math.MaxUint64}.Add(one[0]) },
 		"no digits":                func() { parseUnits("x") },
-		"negative plaintext":       func() { Packing{32, 40, 3}.Unpack(big.NewInt(-1), 1) },
-		"negative count":           func() { Packing{32, 40, 3}.Unpack(big.NewInt(1), -1) },
+		"negative plaintext":       func() { Packing{32, 40, 3}.UnpackUpTo(big.NewInt(-1), 1, 1) },
+		"negative count":           func() { Packing{32, 40, 3}.UnpackUpTo(big.NewInt(1), -1, 1) },
 		"no iterations":            func() { Schedule{}.Resolve(0) },
 	} {
 		mustPanic(t, what, f)

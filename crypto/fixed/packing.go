@@ -82,14 +82,10 @@ func (e *SlotError) Error() string {
 	return fmt.Sprintf("invalid decryption: packed score %d of %d is out of range", e.Index+1, e.Count)
 }
 
-// Unpack returns the first count slots of the plaintext m, each as a new integer in [0,
-// 2^ScaleBits]. Use [Float] to convert them to scores. Unpack returns a [*SlotError] if a slot is
-// outside this range or if there are nonzero bits beyond the last slot. It panics if m or count is
-// negative.
-func (l Packing) Unpack(m *big.Int, count int) ([]*big.Int, error) { return l.UnpackUpTo(m, count, 1) }
-
-// UnpackUpTo is like [Packing.Unpack] but accepts slot values up to limit·2^ScaleBits. Such values
-// may use the slot's guard bits.
+// UnpackUpTo returns the first count slots of the plaintext m, each as a new integer in
+// [0, limit·2^ScaleBits]. Values above 2^ScaleBits may use the slot's guard bits. Use [Float] to
+// convert the slots to scores. UnpackUpTo returns a [*SlotError] if a slot is outside this range or
+// if there are nonzero bits beyond the last slot. It panics if m or count is negative.
 func (l Packing) UnpackUpTo(m *big.Int, count int, limit uint16) ([]*big.Int, error) {
 	if m.Sign() < 0 || count < 0 {
 		panic("fixed: negative plaintext or count")

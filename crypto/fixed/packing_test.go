@@ -100,7 +100,7 @@ func TestUnpackReversesPacking(t *testing.T) {
 		}
 		m := pack(l, slots)
 		before := new(big.Int).Set(m)
-		got, err := l.Unpack(m, len(slots))
+		got, err := l.UnpackUpTo(m, len(slots), 1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -132,7 +132,7 @@ func TestUnpackNamesTheSlot(t *testing.T) {
 		{"bits far beyond", []*big.Int{one, none, none, none, one}, 2, 2},
 		{"no slots asked for", []*big.Int{one}, 0, 0},
 	} {
-		_, err := l.Unpack(pack(l, c.slots), c.count)
+		_, err := l.UnpackUpTo(pack(l, c.slots), c.count, 1)
 		slot, ok := errors.AsType[*SlotError](err)
 		if !ok || slot.Index != c.index || slot.Count != c.count {
 			t.Errorf("%s: %v, want slot %d of %d", c.what, err, c.index, c.count)
@@ -178,7 +178,7 @@ func TestStepsStayWithinTheScale(t *testing.T) {
 			}
 		}
 		l := Packing{f, w, steps}
-		got, err := l.Unpack(pack(l, scores), len(scores))
+		got, err := l.UnpackUpTo(pack(l, scores), len(scores), 1)
 		if err != nil {
 			t.Fatal(err)
 		}

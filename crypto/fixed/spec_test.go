@@ -253,7 +253,7 @@ func TestNewScoreIsWeightedMean(t *testing.T) {
 				t.Fatalf("account %d has %v, want %v", a, x, want)
 			}
 		}
-		if _, err := l.Unpack(pack(l, scores), len(scores)); err != nil {
+		if _, err := l.UnpackUpTo(pack(l, scores), len(scores), 1); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -321,7 +321,7 @@ func TestSlotOverflowIsDetected(t *testing.T) {
 		headroom.Sub(headroom, one).Sub(headroom, big.NewInt(1))
 		excess.Mul(excess, headroom).Rsh(excess, 64).Add(excess, big.NewInt(1))
 		slots[at] = new(big.Int).Add(one, excess)
-		_, err := l.Unpack(pack(l, slots), len(slots))
+		_, err := l.UnpackUpTo(pack(l, slots), len(slots), 1)
 		if slot, ok := errors.AsType[*SlotError](err); !ok || slot.Index != at {
 			t.Fatalf("an excess of %v in slot %d: %v", excess, at, err)
 		}
@@ -336,7 +336,7 @@ func TestSlotOverflowIsDetected(t *testing.T) {
 	for what, m := range map[string]*big.Int{
 		"weights with a unit too much": x, "minus one": modulus.Sub(modulus, big.NewInt(1)),
 	} {
-		if _, err := l.Unpack(m, 1); !isSlotError(err) {
+		if _, err := l.UnpackUpTo(m, 1, 1); !isSlotError(err) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
