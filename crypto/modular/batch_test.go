@@ -53,10 +53,10 @@ func runAllOps(v *Vector, f *FixedBase, exps []*big.Int, sums Sums) []byte {
 	} {
 		out = w.Append(out)
 	}
-	m := []*big.Int{v.Ring().Modulus()}
+	m := []*big.Int{v.ring.m}
 	out = fmt.Append(out, expBatch(engineOf(v.ring), exps, exps[:1], m), JacobiBatch(exps, m),
 		NewDivisors([]int{3, 5, 7}).Coprime(m))
-	return v.Ring().FixedBase(v.At(0), f.bits/3).Exp([]*big.Int{big.NewInt(3)}).Append(out)
+	return v.ring.FixedBase(v.At(0), f.bits/3).Exp([]*big.Int{big.NewInt(3)}).Append(out)
 }
 
 func TestResultsDoNotDependOnTheNumberOfCores(t *testing.T) {

@@ -1,7 +1,7 @@
 package modular
 
-// Buffer accumulates residues of one ring in preallocated memory. Residues can be appended or
-// written at any position. A Buffer is not safe for concurrent use, but the vectors it returns are.
+// Buffer accumulates residues of one ring in preallocated memory. Residues can be written at any
+// position. A Buffer is not safe for concurrent use, but the vectors it returns are.
 type Buffer struct {
 	all *Vector
 	n   int
@@ -11,15 +11,6 @@ type Buffer struct {
 func (r *Ring) Buffer(capacity int) *Buffer {
 	require(capacity >= 0, "buffer for %d residues", capacity)
 	return &Buffer{all: r.empty(capacity)}
-}
-
-// Append appends copies of the residues of v. It panics if v belongs to a different ring or the
-// capacity is exceeded.
-func (b *Buffer) Append(v *Vector) {
-	require(b.all.ring.same(v.ring), "append a vector of another ring")
-	require(b.n+v.n <= b.all.n, "%d residues in a buffer for %d", b.n+v.n, b.all.n)
-	b.all.set(b.n, v)
-	b.n += v.n
 }
 
 // Put copies the residues of v into the buffer, starting at position at. Skipped positions have
@@ -32,9 +23,6 @@ func (b *Buffer) Put(at int, v *Vector) {
 	b.n = max(b.n, at+v.n)
 }
 
-// Len returns the number of residues in the buffer: one more than the highest position set.
-func (b *Buffer) Len() int { return b.n }
-
-// Vector returns the buffer's contents without copying. Later appends do not affect the result, but
-// a [Buffer.Put] within its range does.
+// Vector returns the buffer's contents up to the highest position set, without copying. A later
+// [Buffer.Put] affects the result only within its range.
 func (b *Buffer) Vector() *Vector { return b.all.Slice(0, b.n) }

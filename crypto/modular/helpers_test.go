@@ -138,12 +138,12 @@ func equal(a, b []*big.Int) bool {
 func wantInts(t fataler, what string, got *Vector, want []*big.Int) {
 	t.Helper()
 	if !equal(got.Ints(), want) {
-		t.Fatalf("%s mod %v:\n got %v\nwant %v", what, got.Ring().Modulus(), got.Ints(), want)
+		t.Fatalf("%s mod %v:\n got %v\nwant %v", what, got.ring.m, got.Ints(), want)
 	}
 	if got.Len() != len(want) {
 		t.Fatalf("%s: %d residues, want %d", what, got.Len(), len(want))
 	}
-	again, err := got.Ring().Decode(got.Append(nil))
+	again, err := got.ring.Decode(got.Append(nil))
 	if err != nil || !equal(again.Ints(), want) {
 		t.Fatalf("%s: result is not canonical: %v", what, err)
 	}

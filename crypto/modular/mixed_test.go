@@ -165,7 +165,7 @@ func TestEmptyBatches(t *testing.T) {
 		"ExpBatch of 1": len(ExpBatch(nil, one, one)),
 		"JacobiBatch":   len(JacobiBatch(nil, one)),
 		"Coprime":       len(NewDivisors([]int{3}).Coprime(nil)),
-		"FixedBase":     v.Ring().FixedBase(one[0], 3).Exp(nil).Len(),
+		"FixedBase":     v.ring.FixedBase(one[0], 3).Exp(nil).Len(),
 		"Mul":           v.Mul(v).Len(),
 		"Inverse":       inverse.Len(),
 		"Exp":           v.Exp(one[0]).Len(),

@@ -42,9 +42,6 @@ func ringOf(m *big.Int, c *context) *Ring {
 	}
 }
 
-// Modulus returns a copy of m.
-func (r *Ring) Modulus() *big.Int { return new(big.Int).Set(r.m) }
-
 // Width returns the length of an encoded residue in bytes, which is the length of m.
 func (r *Ring) Width() int { return r.width }
 

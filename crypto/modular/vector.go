@@ -19,9 +19,6 @@ type Vector struct {
 	words []uint64 // n consecutive residues; may be shared with other vectors or a Buffer
 }
 
-// Ring returns the ring of the residues.
-func (v *Vector) Ring() *Ring { return v.ring }
-
 // Len returns the number of residues.
 func (v *Vector) Len() int { return v.n }
 

@@ -177,7 +177,7 @@ func TestDecryptFindsWrongPartials(t *testing.T) {
 	points := []int{4, 2}
 	const index = 3
 	replace := func(w *modular.Vector, x *big.Int) *modular.Vector {
-		return modular.Concat(w.Slice(0, index), w.Ring().Vector([]*big.Int{x}), w.Slice(index+1, w.Len()))
+		return modular.Concat(w.Slice(0, index), s.key.ResidueRing().Vector([]*big.Int{x}), w.Slice(index+1, w.Len()))
 	}
 	honest := s.partials(points, v)
 	for _, c := range []struct {
@@ -313,7 +313,8 @@ func TestNewKeyCopiesParams(t *testing.T) {
 	if k.N.Cmp(s.N) != 0 || k.Y.Cmp(s.key.Y) != 0 || k.HS.Cmp(s.key.HS) != 0 || !equal(k.Verification, s.key.Verification) {
 		t.Error("the key changed with the parameters passed to NewKey")
 	}
-	if want := new(big.Int).Mul(s.N, s.N); k.Ring().Modulus().Cmp(want) != 0 {
+	largest := k.Ring().Vector([]*big.Int{big.NewInt(-1)}).At(0)
+	if want := new(big.Int).Mul(s.N, s.N); new(big.Int).Add(largest, one).Cmp(want) != 0 {
 		t.Error("the ring is not modulo N²")
 	}
 }

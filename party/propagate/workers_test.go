@@ -85,7 +85,7 @@ func TestLiesWithWorkers(t *testing.T) {
 	c, configs := longMessages(t)
 	key := configs[0].Key
 	width := key.Ring().Width()
-	for name, value := range map[string]*big.Int{"no unit": key.N, "too large": key.Ring().Modulus()} {
+	for name, value := range map[string]*big.Int{"no unit": key.N, "too large": new(big.Int).Mul(key.N, key.N)} {
 		var texts []string
 		for _, bob := range []propagate.Config{configs[1], withWorkers(configs, new(localWorkers))[1]} {
 			alice := c.altered(t, 0, configs[0], func(round string, chunk party.Chunk) party.Chunk {
@@ -129,7 +129,7 @@ func (w *recordingWorkers) Run(n int, encode func(int, []byte) []byte) []*modula
 // product of two results.
 func TestWorkersLackTheFinalCiphertext(t *testing.T) {
 	c := newConsortium(t, threeBanks(), 512)
-	ring := c.keys[0].Key.Ring()
+	square := new(big.Int).Mul(c.keys[0].Key.N, c.keys[0].Key.N)
 	pay := paymentFromBob("a", "5") + paymentToBob("a", 3, "")
 	ledgers := readBooks(t, protocol5(), [3]books{{"a,0.5\n", pay, ""}, {"x,0.25\n", pay, ""}})
 	for _, full := range []bool{false, true} {
@@ -150,7 +150,7 @@ func TestWorkersLackTheFinalCiphertext(t *testing.T) {
 		for i, a := range workers.results {
 			for j, b := range workers.results[:i] {
 				product := new(big.Int).Mul(a, b)
-				if product.Mod(product, ring.Modulus()).Cmp(final) == 0 {
+				if product.Mod(product, square).Cmp(final) == 0 {
 					t.Errorf("full: %t: it is the product of results %d and %d", full, j, i)
 				}
 			}
