@@ -20,18 +20,15 @@ func (k *Key) Residues(v *modular.Vector) *modular.Vector { return k.residues.Ve
 // PartialDecrypt.
 func (k *Key) ResidueRing() *modular.Ring { return k.residues }
 
-// ShareBits returns a public bound on the bit length of |u_i|, the absolute value of a party's key
-// share. The bound is computed from N and the parameters of the sharing.
-func (k *Key) ShareBits() int { return k.shareBits }
-
 // PartialDecrypt returns R^share mod N for every residue R of v, one party's contribution to the
 // decryption. The residues must have passed Check.
 //
-// The running time depends on ShareBits and on the sign of share. The magnitude of share is
-// protected by the constant-time guarantees of modular.Vector.ExpSecret. The sign reveals little,
-// because a share is negative with a probability of at most about 2^-Kappa.
+// The running time depends on the bit length of the public [Derivation.KeyShareBound] and on the
+// sign of share. The magnitude of share is protected by the constant-time guarantees of
+// modular.Vector.ExpSecret. The sign reveals little, because a share is negative with a probability
+// of at most about 2^-Kappa.
 //
-// PartialDecrypt panics if share has more than ShareBits bits, or if share is negative and a value
+// PartialDecrypt panics if share has more bits than that bound, or if share is negative and a value
 // of v is not a unit.
 func (k *Key) PartialDecrypt(share *big.Int, v *modular.Vector) *modular.Vector {
 	return secretPower(v, share, k.shareBits)

@@ -44,7 +44,7 @@
 // by h is then smaller by a factor of about ℓ, and no efficient way is known to detect that without
 // factoring N.
 //
-// [Key.RerandomizeFull] needs none of these additional assumptions but is slower.
+// [Key.RerandomizeFullEach] needs none of these additional assumptions but is slower.
 //
 // [Derivation] computes the key shares from the parties' additive shares of N's factors p and q.
 //
@@ -196,14 +196,8 @@ func (k *Key) RerandomizeEach(stream func(i int) io.Reader, v *modular.Vector) *
 	return v.Mul(k.randomizer().Exp(exponents))
 }
 
-// RerandomizeFull multiplies every ciphertext by ρ^N for a uniform unit ρ of Z_N, as in Paillier's
-// original encryption. The ρ are read from r with sample.Unit, in the order of the ciphertexts.
-func (k *Key) RerandomizeFull(r io.Reader, v *modular.Vector) *modular.Vector {
-	return k.RerandomizeFullEach(func(int) io.Reader { return r }, v)
-}
-
-// RerandomizeFullEach is like RerandomizeFull but reads the randomness for ciphertext i from
-// stream(i).
+// RerandomizeFullEach multiplies every ciphertext by ρ^N for a uniform unit ρ of Z_N, as in
+// Paillier's original encryption. The ρ for ciphertext i is read from stream(i) with sample.Unit.
 func (k *Key) RerandomizeFullEach(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	units := make([]*big.Int, v.Len())
 	for i := range units {

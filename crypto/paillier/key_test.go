@@ -25,7 +25,7 @@ func TestEverySubsetDecrypts(t *testing.T) {
 			r := stream("messages", c.n)
 			x, y := s.messages(r), s.messages(r)
 			cx := s.key.Rerandomize(r, s.key.Embed(x))
-			cy := s.key.RerandomizeFull(r, s.key.Embed(y))
+			cy := s.key.RerandomizeFullEach(shared(r), s.key.Embed(y))
 			sum := cx.Mul(cy.Exp(big.NewInt(5)))
 			want := make([]*big.Int, len(x))
 			for i := range want {
@@ -83,7 +83,7 @@ func TestRerandomized(t *testing.T) {
 	}
 	fast := s.key.Rerandomize(stream("a"), plain)
 	again := s.key.Rerandomize(stream("b"), fast)
-	full := s.key.RerandomizeFull(stream("c"), plain)
+	full := s.key.RerandomizeFullEach(shared(stream("c")), plain)
 	seen := map[string]bool{}
 	for _, v := range []*modular.Vector{plain.Slice(1, 3), fast, again, full} {
 		for i := range v.Len() {
@@ -106,14 +106,14 @@ func TestRerandomized(t *testing.T) {
 	}
 }
 
-// Rerandomize and RerandomizeFull must match a math/big implementation of their formulas that reads
-// the random stream in the documented order.
+// Rerandomize and RerandomizeFullEach must match a math/big implementation of their formulas that
+// reads the random stream in the documented order.
 func TestRerandomizeMatchesTheFormula(t *testing.T) {
 	s := newSession(t, 3, 1)
 	square := new(big.Int).Mul(s.N, s.N)
 	ms := []*big.Int{big.NewInt(-3), sample.Below(stream("m"), s.N), s.N}
 	fast := s.key.Rerandomize(stream("r"), s.key.Embed(ms))
-	full := s.key.RerandomizeFull(stream("r"), s.key.Embed(ms))
+	full := s.key.RerandomizeFullEach(shared(stream("r")), s.key.Embed(ms))
 	alphas, units := stream("r"), stream("r")
 	for i, m := range ms {
 		g := new(big.Int).Exp(new(big.Int).Add(s.N, one), new(big.Int).Mod(m, s.N), square)
@@ -123,7 +123,7 @@ func TestRerandomizeMatchesTheFormula(t *testing.T) {
 		}
 		y := new(big.Int).Exp(sample.Unit(units, s.N), s.N, square)
 		if y.Mod(y.Mul(y, g), square).Cmp(full.At(i)) != 0 {
-			t.Errorf("RerandomizeFull of ciphertext %d is not (1+N)^m·ρ^N", i)
+			t.Errorf("RerandomizeFullEach of ciphertext %d is not (1+N)^m·ρ^N", i)
 		}
 	}
 }
@@ -352,7 +352,7 @@ func BenchmarkBatchOf16At2048Bits(b *testing.B) {
 		run  func()
 	}{
 		{"Rerandomize", func() { k.Rerandomize(stream("benchmark"), v) }},
-		{"RerandomizeFull", func() { k.RerandomizeFull(stream("benchmark"), v) }},
+		{"RerandomizeFullEach", func() { k.RerandomizeFullEach(shared(stream("benchmark")), v) }},
 		{"PartialDecrypt", func() { k.PartialDecrypt(shares[0], residues) }},
 		{"Prove", func() { k.Prove(shares[0], statement, nonce) }},
 		{"Verify", func() { _ = k.Verify(statement, proof) }},

@@ -35,6 +35,11 @@ func stream(label string, parts ...int) io.Reader {
 	return sample.Hash("paillier test", []byte(label), fmt.Append(nil, parts))
 }
 
+// shared returns a source of streams that yields r for every ciphertext.
+func shared(r io.Reader) func(int) io.Reader {
+	return func(int) io.Reader { return r }
+}
+
 func sum(xs []*big.Int) *big.Int {
 	total := new(big.Int)
 	for _, x := range xs {

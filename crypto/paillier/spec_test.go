@@ -99,7 +99,7 @@ func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 			s := newSession(t, c.n, c.t)
 			r := stream("no threshold", c.n)
 			secret := []*big.Int{sample.Below(r, s.N)}
-			ciphertext := s.key.RerandomizeFull(r, s.key.Embed(secret))
+			ciphertext := s.key.RerandomizeFullEach(shared(r), s.key.Embed(secret))
 			count := 0
 			for coalition := range shamir.Subsets(c.n, c.t) {
 				count++

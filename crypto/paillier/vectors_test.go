@@ -35,7 +35,7 @@ func TestVectors(t *testing.T) {
 		line(fmt.Sprintf("u_%d", j+1), shares[j])
 	}
 	plaintext := big.NewInt(0x123456789abcdef)
-	c := key.RerandomizeFull(sample.Hash("vectors r"), key.Embed([]*big.Int{plaintext}))
+	c := key.RerandomizeFullEach(shared(sample.Hash("vectors r")), key.Embed([]*big.Int{plaintext}))
 	residues, points := key.Residues(c), []int{1, 3}
 	line("m", plaintext)
 	line("c", c.At(0))

@@ -33,7 +33,7 @@ func wantSameShare(t reporter, a, b KeyShare) {
 	t.Helper()
 	if a.Name != b.Name || a.Session != b.Session || a.Manifest != b.Manifest || a.ID != b.ID ||
 		a.Share.Cmp(b.Share) != 0 ||
-		!reflect.DeepEqual(a.Key.Params, b.Key.Params) || a.Key.ShareBits() != b.Key.ShareBits() {
+		!reflect.DeepEqual(a.Key.Params, b.Key.Params) || a.Key.ProofSize() != b.Key.ProofSize() {
 		t.Errorf("%v is not %v", a, b)
 	}
 }

@@ -526,10 +526,14 @@ func TestHonestMembersGetAVerifiedKey(t *testing.T) {
 			t.Errorf("%+v: the rounds are %v", size, rounds)
 		}
 
+		d := paillier.Derivation{
+			Parties: key.Parties, Threshold: key.Threshold, Kappa: key.Kappa, N: key.N, ExtraBits: key.ExtraBits,
+		}
+		shareBits := d.KeyShareBound().BitLen()
 		last := readers[f.n-f.t:]
 		for _, r := range last {
-			if share := r.Machine.Round().(*Done).Share; share.BitLen() < key.ShareBits()-40 {
-				t.Errorf("%+v: a key share has %d of %d bits", size, share.BitLen(), key.ShareBits())
+			if share := r.Machine.Round().(*Done).Share; share.BitLen() < shareBits-40 {
+				t.Errorf("%+v: a key share has %d of %d bits", size, share.BitLen(), shareBits)
 			}
 		}
 		f.checkDecryption(t, key, last)
