@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/crypto/paillier"
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/shamir"
 )
 
@@ -44,7 +45,7 @@ func TestKeySharesShareTheSecretKey(t *testing.T) {
 // coefficients are scaled by Δ, so want must be Δ times the shared value.
 func (s *session) checkSharing(t *testing.T, shares []*big.Int, want *big.Int) {
 	t.Helper()
-	for points := range shamir.Subsets(s.Parties, s.Threshold+1) {
+	for points := range pailliertest.Subsets(s.Parties, s.Threshold+1) {
 		got := new(big.Int)
 		for k, l := range s.sharing().Lagrange(points) {
 			got.Add(got, new(big.Int).Mul(l, shares[points[k]-1]))

@@ -34,7 +34,7 @@ func TestEverySubsetDecrypts(t *testing.T) {
 			}
 			all := modular.Concat(cx, cy, sum)
 			partials := s.partials(shamir.Points(c.n), all)
-			for points := range shamir.Subsets(c.n, c.t+1) {
+			for points := range pailliertest.Subsets(c.n, c.t+1) {
 				chosen := make([]*modular.Vector, len(points))
 				for k, p := range points {
 					chosen[k] = partials[p-1]
@@ -57,7 +57,7 @@ func TestEverySubsetDecrypts(t *testing.T) {
 // v's first ciphertext by interpolating their key shares.
 func checkTooFewParties(t *testing.T, s *session, v *modular.Vector) {
 	t.Helper()
-	for points := range shamir.Subsets(s.Parties, s.Threshold) {
+	for points := range pailliertest.Subsets(s.Parties, s.Threshold) {
 		exponent := new(big.Int)
 		for k, l := range s.sharing().Lagrange(points) {
 			exponent.Add(exponent, new(big.Int).Mul(l, s.shares[points[k]-1]))

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"riskprop/crypto/paillier"
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
 	"riskprop/party/partytest/long"
@@ -247,7 +248,7 @@ func TestOnlyOpenedProductsRevealTheFactors(t *testing.T) {
 		d, p, q := toyDerivation(c.parties, c.label)
 		a := derive(d, p, q, stream)
 		values, atZero := unmasked(d, a)
-		coalitions := slices.Collect(shamir.Subsets(c.parties, d.Threshold))
+		coalitions := slices.Collect(pailliertest.Subsets(c.parties, d.Threshold))
 		for _, coalition := range coalitions[:3] {
 			point := honestParties(c.parties, coalition)[0]
 			found := attack(d, a, coalition, atZero, point, values[point-1]).factor()
@@ -536,7 +537,7 @@ func TestViewOfDerivationFitsEveryPhi(t *testing.T) {
 		c := drawCoins(d, r)
 		a := c.run(t, d, p, q)
 		phi := phiOf(d, p, q)
-		for coalition := range shamir.Subsets(parties, d.Threshold) {
+		for coalition := range pailliertest.Subsets(parties, d.Threshold) {
 			want := a.view(d, coalition)
 			half := new(big.Int).Rsh(d.N, 1)
 			for _, difference := range []*big.Int{

@@ -10,8 +10,8 @@ import (
 	"riskprop/crypto/biprime"
 	"riskprop/crypto/modular"
 	"riskprop/crypto/paillier"
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
-	"riskprop/crypto/shamir"
 	"riskprop/party/partytest/long"
 )
 
@@ -101,7 +101,7 @@ func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 			secret := []*big.Int{sample.Below(r, s.N)}
 			ciphertext := s.key.RerandomizeFullEach(shared(r), s.key.Embed(secret))
 			count := 0
-			for coalition := range shamir.Subsets(c.n, c.t) {
+			for coalition := range pailliertest.Subsets(c.n, c.t) {
 				count++
 				if c.n == 7 && !long.Enabled() && count != 1 && count%7 != 0 {
 					continue
@@ -159,7 +159,7 @@ func TestThresholdKeySharesFitOtherKeys(t *testing.T) {
 		delta := s.sharing().Delta()
 		difference := sample.Bits(stream("another key", c.n), 600)
 		difference.Mul(difference, s.N) // (d'-d)/Δ
-		for coalition := range shamir.Subsets(c.n, c.t) {
+		for coalition := range pailliertest.Subsets(c.n, c.t) {
 			shares := make([]*big.Int, c.n)
 			for i := range shares {
 				shares[i] = new(big.Int).Mul(difference, vanishingAt(c.n, coalition, i+1))
@@ -175,7 +175,7 @@ func TestThresholdKeySharesFitOtherKeys(t *testing.T) {
 			}
 			want := new(big.Int).Mul(difference, delta)
 			want.Add(want, s.secretKey(s.last)).Mul(want, delta)
-			for points := range shamir.Subsets(c.n, c.t+1) {
+			for points := range pailliertest.Subsets(c.n, c.t+1) {
 				got := new(big.Int)
 				for k, l := range s.sharing().Lagrange(points) {
 					got.Add(got, new(big.Int).Mul(l, shares[points[k]-1]))
@@ -225,7 +225,7 @@ func TestPartialDecryptionsFollowFromTheRoot(t *testing.T) {
 		s := newSession(t, c.n, c.t)
 		root := sample.Unit(stream("root", c.n), s.N)
 		residue := s.key.ResidueRing().Vector([]*big.Int{power(root, s.N, s.N)})
-		for coalition := range shamir.Subsets(c.n, c.t) {
+		for coalition := range pailliertest.Subsets(c.n, c.t) {
 			for _, j := range honestParties(c.n, coalition) {
 				follows := new(big.Rat)
 				for k, point := range coalition {

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
 )
@@ -49,7 +50,7 @@ func TestIntegerLagrangeSumsToDelta(t *testing.T) {
 	for n := 2; n <= 7; n++ {
 		s := shamir.Integer{Parties: n, Threshold: 1, Kappa: 80}
 		for size := 1; size <= n; size++ {
-			for points := range shamir.Subsets(n, size) {
+			for points := range pailliertest.Subsets(n, size) {
 				sum := new(big.Int)
 				for _, l := range s.Lagrange(points) {
 					sum.Add(sum, l)
@@ -94,7 +95,7 @@ func TestShareBoundIsAttained(t *testing.T) {
 func TestSecrecyProofInequalities(t *testing.T) {
 	for n := 2; n <= 8; n++ {
 		for threshold := 1; threshold < n; threshold++ {
-			for points := range shamir.Subsets(n, threshold) {
+			for points := range pailliertest.Subsets(n, threshold) {
 				sum := big.NewRat(1, 1) // ∏ (1 + 1/c) = 1 + Σ e_k
 				for _, c := range points {
 					sum.Mul(sum, big.NewRat(int64(c+1), int64(c)))
@@ -115,7 +116,7 @@ func TestSecrecyProofInequalities(t *testing.T) {
 func TestThresholdIntegerSharesFitOtherSecrets(t *testing.T) {
 	bound := big.NewInt(1 << 40)
 	shares := integer.Share(sample.Hash("hide"), big.NewInt(17), bound)
-	for points := range shamir.Subsets(integer.Parties, integer.Threshold) {
+	for points := range pailliertest.Subsets(integer.Parties, integer.Threshold) {
 		// To replace secret s with s', use f(x) + Δ·(s'-s)·∏(1 - x/c). It has integer coefficients
 		// and equals f at each point c.
 		other := big.NewRat(-12345678-17, 1)

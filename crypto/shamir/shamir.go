@@ -50,6 +50,15 @@ func Share(r io.Reader, secret *big.Int, t, n int, m *big.Int) []*big.Int {
 	return shares
 }
 
+// Points returns 1, ..., count, the evaluation points of the first count parties.
+func Points(count int) []int {
+	list := make([]int, count)
+	for i := range list {
+		list[i] = i + 1
+	}
+	return list
+}
+
 // Lagrange returns the coefficients λ_j mod m, in the order of points, such that f(0) = Σ λ_j·f(j)
 // for every polynomial f over Z_m of degree below len(points). It panics if a point is not positive
 // or appears twice, or if the difference of two points is not a unit of Z_m.

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
 )
@@ -106,7 +107,7 @@ func TestShareReadsItsCoefficientsInOrder(t *testing.T) {
 // possible value equally often.
 func TestThresholdSharesHideTheSecret(t *testing.T) {
 	const m, n, degree = 5, 3, 2
-	for points := range shamir.Subsets(n, degree) {
+	for points := range pailliertest.Subsets(n, degree) {
 		for secret := range int64(m) {
 			counts := map[string]int{}
 			for a := range byte(m) {

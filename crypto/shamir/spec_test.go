@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
 )
@@ -38,7 +39,7 @@ func TestDegreeReductionModuloM(t *testing.T) {
 		shares := multiplyAndReduce(r, m, c.t, shamir.Share(r, x, c.t, c.n, m), shamir.Share(r, y, c.t, c.n, m))
 		want := new(big.Int).Mul(x, y)
 		want.Mod(want, m)
-		for points := range shamir.Subsets(c.n, c.t+1) {
+		for points := range pailliertest.Subsets(c.n, c.t+1) {
 			if got := shamir.Combine(points, pick(shares, points), m); got.Cmp(want) != 0 {
 				t.Errorf("n = %d, t = %d: the parties %v hold shares of %v, want %v", c.n, c.t, points, got, want)
 			}
@@ -202,7 +203,7 @@ func TestThresholdSharesFitEverySecretWithinTheRange(t *testing.T) {
 		}
 		shares := s.Share(scripted(limit, coefficients...), secret, bound)
 		others := []*big.Int{new(big.Int).Neg(bound), bound, new(big.Int), sample.Below(r, bound)}
-		for points := range shamir.Subsets(s.Parties, s.Threshold) {
+		for points := range pailliertest.Subsets(s.Parties, s.Threshold) {
 			for _, other := range others {
 				moved := movedCoefficients(s, coefficients, points, new(big.Int).Sub(other, secret))
 				for k, a := range moved {
@@ -269,7 +270,7 @@ func TestDegreeReductionOverTheIntegers(t *testing.T) {
 		}
 		want := new(big.Int).Exp(s.Delta(), big.NewInt(4), nil)
 		want.Mul(want, x).Mul(want, y)
-		for points := range shamir.Subsets(s.Parties, s.Threshold+1) {
+		for points := range pailliertest.Subsets(s.Parties, s.Threshold+1) {
 			if got := interpolateRat(points, pick(sums, points)); !got.IsInt() || got.Num().Cmp(want) != 0 {
 				t.Errorf("%+v: the parties %v hold shares of %v, want Δ⁴·x·y = %v", s, points, got, want)
 			}
@@ -294,7 +295,7 @@ func TestLocalProductsNeedTwiceTheDegree(t *testing.T) {
 	want := new(big.Int).Mul(s.Delta(), s.Delta())
 	want.Mul(want, big.NewInt(-1234*4321))
 	for size := 1; size <= s.Parties; size++ {
-		for points := range shamir.Subsets(s.Parties, size) {
+		for points := range pailliertest.Subsets(s.Parties, size) {
 			got := interpolateRat(points, pick(products, points))
 			if opens := got.IsInt() && got.Num().Cmp(want) == 0; opens != (size >= 2*s.Threshold+1) {
 				t.Errorf("the products of %v open the secret: %v", points, opens)

@@ -10,7 +10,7 @@ import (
 
 	"riskprop/crypto/modular"
 	"riskprop/crypto/paillier"
-	"riskprop/crypto/shamir"
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/party"
 	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
@@ -122,7 +122,7 @@ func decryptWithAll(t *testing.T, done []*keygen.Done, threshold int) {
 	for _, d := range done {
 		partials = append(partials, d.Key.PartialDecrypt(d.Share, key.Residues(ciphertexts)))
 	}
-	for subset := range shamir.Subsets(len(done), threshold+1) {
+	for subset := range pailliertest.Subsets(len(done), threshold+1) {
 		var chosen []*modular.Vector
 		for _, number := range subset {
 			chosen = append(chosen, partials[number-1])

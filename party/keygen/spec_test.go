@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/crypto/biprime"
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
 	"riskprop/party"
@@ -318,7 +319,7 @@ func TestKeySharesMatchSpecification(t *testing.T) {
 			shares[i] = w.done[i].Share
 		}
 		key := new(big.Rat).SetFrac(d.Sub(d, unit), n)
-		for points := range shamir.Subsets(w.n, w.t+1) {
+		for points := range pailliertest.Subsets(w.n, w.t+1) {
 			if interpolate(shares, points).Cmp(key) != 0 {
 				t.Errorf("parties %v do not have shares of the key", points)
 			}
@@ -347,7 +348,7 @@ func checkPass(t *testing.T, w *tracedSession, pass keygen.Pass, phi *big.Int) *
 	}
 	d := new(big.Int).Exp(delta, big.NewInt(4), nil)
 	d.Mul(d, phi).Mul(d, beta.Num())
-	for points := range shamir.Subsets(w.n, w.t+1) {
+	for points := range pailliertest.Subsets(w.n, w.t+1) {
 		if got := interpolate(pass.Sums, points); got.Cmp(new(big.Rat).SetInt(d)) != 0 {
 			t.Errorf("the S_i of parties %v are not shares of Δ⁴·φ(N)·β", points)
 		}

@@ -1,5 +1,6 @@
 // Package pailliertest generates Paillier keys for tests by acting as a trusted dealer. The keys
-// have the same form as jointly generated ones but are much faster to create.
+// have the same form as jointly generated ones but are much faster to create. [Subsets] lists the
+// coalitions of parties that a test should try.
 //
 // This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package pailliertest

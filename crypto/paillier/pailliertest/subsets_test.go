@@ -1,4 +1,4 @@
-package shamir
+package pailliertest
 
 import (
 	"math/bits"

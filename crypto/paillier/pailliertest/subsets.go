@@ -1,27 +1,20 @@
-package shamir
+package pailliertest
 
 import (
 	"iter"
 	"slices"
-)
 
-// Points returns 1, ..., count, the evaluation points of the first count parties.
-func Points(count int) []int {
-	list := make([]int, count)
-	for i := range list {
-		list[i] = i + 1
-	}
-	return list
-}
+	"riskprop/crypto/shamir"
+)
 
 // Subsets returns an iterator over the subsets of {1, ..., n} of size k, in lexicographic order.
 // Every subset is a new slice. Subsets panics unless 1 <= k <= n.
 func Subsets(n, k int) iter.Seq[[]int] {
 	if k < 1 || k > n {
-		panic("shamir: no subsets of this size")
+		panic("pailliertest: no subsets of this size")
 	}
 	return func(yield func([]int) bool) {
-		subset := Points(k)
+		subset := shamir.Points(k)
 		for yield(slices.Clone(subset)) {
 			i := k - 1
 			for i >= 0 && subset[i] == n-k+i+1 {
