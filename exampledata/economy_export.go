@@ -20,14 +20,13 @@ type Layout struct {
 	Seed     uint64 // seed for choosing the reported accounts
 }
 
-// Folders returns the files of all banks, dividing the four weeks into 1 to 28 equal periods. Cash
+// Export returns the files of all banks, dividing the four weeks into 1 to 28 equal periods. Cash
 // deposited in period 0 appears in the accounts' own_funds column; later deposits are payments
 // without a source. Labels give each launderer's role in its scheme. A role ending in "placement"
 // marks an account into which the scheme's cash was deposited.
-func (n *Network) Folders(periods int) ([]Folder, error) { return n.Export(Layout{Periods: periods}) }
-
-// Export is like [Network.Folders], with more options. If l.Days is set, every cash deposit is
-// written as a payment without a source, so that it has a day. The resulting ledgers are the same.
+//
+// If l.Days is set, every cash deposit is written as a payment without a source, so that it has a
+// day. The resulting ledgers are the same.
 func (n *Network) Export(l Layout) ([]Folder, error) {
 	if err := l.check(); err != nil {
 		return nil, err

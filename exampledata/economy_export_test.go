@@ -24,7 +24,7 @@ func TestExport(t *testing.T) {
 		}
 		return l
 	}
-	usual, _ := n.Folders(2)
+	usual, _ := n.Export(Layout{Periods: 2})
 	marked, _ := n.Export(Layout{Periods: 2, Days: true, Reported: 1.0 / 3})
 	for i, f := range marked {
 		l := read(f)
@@ -68,7 +68,7 @@ func TestSchemes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	folders, _ := n.Folders(1)
+	folders, _ := n.Export(Layout{Periods: 1})
 	schemes, shapes := n.Schemes(), make(map[int]string)
 	for _, f := range folders {
 		labels, _ := ledger.ParseLabels(ledger.File{Data: f.Labels})

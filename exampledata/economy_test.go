@@ -22,7 +22,7 @@ func mustGenerate(t testing.TB, w World, size Size) *Network {
 
 func mustFolders(t testing.TB, n *Network, periods int) []Folder {
 	t.Helper()
-	folders, err := n.Folders(periods)
+	folders, err := n.Export(Layout{Periods: periods})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestInvalidSizeOrPeriodsRejected(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	if _, err := mustGenerate(t, World{}, Size{3, 100, 1}).Folders(29); err == nil {
+	if _, err := mustGenerate(t, World{}, Size{3, 100, 1}).Export(Layout{Periods: 29}); err == nil {
 		t.Error("29 periods are accepted")
 	}
 }

@@ -1,9 +1,9 @@
-// Package exampledata provides synthetic bank data. [Files] and [Folders] return a small three-bank
-// example, which README.md describes. [Random] generates networks of any size, and [World.Generate]
+// Package exampledata provides synthetic bank data. [Folders] returns a small three-bank example,
+// which README.md describes. [Random] generates networks of any size, and [World.Generate]
 // generates networks with labelled money launderers.
 //
-// [Story] generates the files of the example, which are embedded from the source tree. Each bank
-// has a folder with accounts.csv, transactions.csv and expected.csv. The last file contains the
+// The tests generate the files of the example. Each bank has a folder in the source tree with
+// accounts.csv and transactions.csv, which are embedded, and with expected.csv, which contains the
 // scores after 3 iterations per period with δ = 0.8.
 //
 // Amounts and initial scores are generated with integer arithmetic, so the same seed gives the same
@@ -13,16 +13,13 @@
 // riskprop's own commands. Programs should use [riskprop/party/riskprop].
 package exampledata
 
-import (
-	"embed"
-	"io/fs"
-)
+import "embed"
 
 // The files are named, so that a user's own files in these folders do not enter the binary.
 //
-//go:embed alice/accounts.csv alice/expected.csv alice/transactions.csv
-//go:embed bob/accounts.csv bob/expected.csv bob/transactions.csv
-//go:embed charlie/accounts.csv charlie/expected.csv charlie/transactions.csv
+//go:embed alice/accounts.csv alice/transactions.csv
+//go:embed bob/accounts.csv bob/transactions.csv
+//go:embed charlie/accounts.csv charlie/transactions.csv
 var files embed.FS
 
 // Folder contains the data of one bank.
@@ -31,10 +28,6 @@ type Folder struct {
 	Accounts, Transactions []byte // CSV files
 	Labels                 []byte // CSV file that lists the launderers; nil if they are unknown
 }
-
-// Files returns the embedded files: BANK/accounts.csv, BANK/transactions.csv and BANK/expected.csv
-// for each of the banks alice, bob and charlie.
-func Files() fs.FS { return files }
 
 // Folders returns the embedded folders, sorted by the name of the bank.
 func Folders() []Folder {

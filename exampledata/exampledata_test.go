@@ -61,11 +61,11 @@ func TestEmbeddedFilesMatchGenerator(t *testing.T) {
 		t.Log("files rewritten; the next build embeds them")
 		return
 	}
-	err := fs.WalkDir(Files(), ".", func(name string, d fs.DirEntry, err error) error {
+	err := fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		got, err := fs.ReadFile(Files(), name)
+		got, err := fs.ReadFile(files, name)
 		if err != nil {
 			return err
 		}
@@ -78,8 +78,10 @@ func TestEmbeddedFilesMatchGenerator(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range want {
-		t.Errorf("%s is missing: run go test -update", name)
+	for name, data := range want { // files that are not embedded
+		if got, err := os.ReadFile(filepath.FromSlash(name)); err != nil || !bytes.Equal(got, data) {
+			t.Errorf("%s is missing or differs from the generated file: run go test -update", name)
+		}
 	}
 }
 

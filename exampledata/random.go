@@ -68,7 +68,7 @@ func Random(c Config) ([]Folder, error) {
 	return b, nil
 }
 
-// generator returns the seeded RNG that Random and Story use.
+// generator returns an RNG with the given seed.
 func generator(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
 
 // pickTwo returns two distinct random accounts.

@@ -19,7 +19,7 @@ func generatedLedgers(b *testing.B, rules ledger.Rules, banks, accounts int) ([]
 	if err != nil {
 		b.Fatal(err)
 	}
-	folders, err := network.Folders(1)
+	folders, err := network.Export(exampledata.Layout{Periods: 1})
 	if err != nil {
 		b.Fatal(err)
 	}

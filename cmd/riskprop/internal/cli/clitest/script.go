@@ -45,6 +45,17 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 	testscript.Run(t, scripts)
 }
 
+// WriteExample writes the accounts and transactions of each example bank to a folder in dir.
+func WriteExample(t *testing.T, dir string) {
+	t.Helper()
+	for _, f := range exampledata.Folders() {
+		bank := filepath.Join(dir, f.Bank)
+		Check(t, os.MkdirAll(bank, 0o777))
+		Check(t, os.WriteFile(filepath.Join(bank, "accounts.csv"), f.Accounts, 0o666))
+		Check(t, os.WriteFile(filepath.Join(bank, "transactions.csv"), f.Transactions, 0o666))
+	}
+}
+
 // copyExample returns a temporary folder with the example banks, payments and suspects. The folder
 // exampledata itself may also hold a user's files, which commands would take for further banks.
 func copyExample(t *testing.T) string {
@@ -53,8 +64,9 @@ func copyExample(t *testing.T) string {
 	Check(t, err)
 	root := dir[:strings.LastIndex(dir, filepath.Join("cmd", "riskprop"))]
 	example := filepath.Join(t.TempDir(), "exampledata")
-	Check(t, os.CopyFS(example, exampledata.Files()))
-	for _, name := range []string{"payments.csv", "suspects.csv"} {
+	WriteExample(t, example)
+	names := []string{"payments.csv", "suspects.csv", "alice/expected.csv", "bob/expected.csv", "charlie/expected.csv"}
+	for _, name := range names {
 		text, err := os.ReadFile(filepath.Join(root, "exampledata", name))
 		Check(t, err)
 		Check(t, os.WriteFile(filepath.Join(example, name), text, 0o600))

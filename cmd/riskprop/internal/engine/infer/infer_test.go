@@ -134,7 +134,7 @@ func TestViewAgreesWithPlain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	folders, err := n.Folders(1)
+	folders, err := n.Export(exampledata.Layout{Periods: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

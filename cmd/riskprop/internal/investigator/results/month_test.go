@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
-	"riskprop/exampledata"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/partytest/long"
@@ -43,7 +42,7 @@ func run(t *testing.T, status int, line string) clitest.Outcome {
 func setUpBank(t *testing.T) (finish func(session, maxRuns string)) {
 	long.NoRace(t)
 	dir := t.TempDir()
-	clitest.Check(t, os.CopyFS(filepath.Join(dir, "example"), exampledata.Files()))
+	clitest.WriteExample(t, filepath.Join(dir, "example"))
 	t.Chdir(dir)
 	run(t, 0, "plain --data example --out plain")
 	write(t, "config.yaml", "version: 1\nname: bob\nidentity: i\nconsortium: c\nservers: [nats://127.0.0.1:1]\n"+

@@ -20,7 +20,6 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/crypto/fixed"
-	"riskprop/exampledata"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
@@ -58,7 +57,7 @@ func serveWith(t *testing.T, settings string) string {
 // setUp runs demo --setup to create a trial in dir from the example data.
 func setUp(t *testing.T, dir string, flags ...string) clitest.Outcome {
 	example := t.TempDir()
-	clitest.Check(t, os.CopyFS(example, exampledata.Files()))
+	clitest.WriteExample(t, example)
 	return clitest.Run(t, append([]string{"demo", "--setup", dir, "--data", example, "--key-bits", "512"}, flags...)...)
 }
 
