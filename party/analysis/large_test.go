@@ -62,13 +62,18 @@ func TestFilesDoNotDependOnProcessors(t *testing.T) {
 	}
 }
 
+// insideNetwork returns the network of l in which accounts at other banks do not relay scores.
+func insideNetwork(l *ledger.Ledger) *plain.Network {
+	return plain.Alone(l, func(e ledger.Edge) bool { return e.Source.Bank != l.Bank })
+}
+
 func TestBaselinesMatchSeparateNetworks(t *testing.T) {
 	for _, rules := range bothMethods {
 		r := randomResult(t, rules, 50)
 		l, b := r.ledger, r.network.baselines
 		others := func(e ledger.Edge) bool { return e.Source != e.Destination }
 		for network, values := range map[*plain.Network][]float64{
-			plain.Alone(l, others): b.Self, plain.Inside(l, nil): b.Inside, plain.Alone(l, nil): b.Alone,
+			plain.Alone(l, others): b.Self, insideNetwork(l): b.Inside, plain.Alone(l, nil): b.Alone,
 		} {
 			for i, want := range network.Propagate(r.Run.Delta, 1)[0].Scores {
 				if got := rules.Score(l.Accounts[i], values[i]); got != want {

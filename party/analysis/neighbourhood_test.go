@@ -132,7 +132,7 @@ func TestCounterparties(t *testing.T) {
 	if z := list[3]; z.Name != "z" || !z.Unconfirmed || z.Paid != 4 {
 		t.Errorf("%+v", z)
 	}
-	inside := plain.Inside(r.ledger, nil).Run(plain.Options{})[0].Scores[0].G
+	inside := insideNetwork(r.ledger).Run(plain.Options{})[0].Scores[0].G
 	if sum := sumCounterparties(r.Counterparties("a", 1)); !(math.Abs(*sum.Contribution-inside) <= 1e-12) || sum.Share != 1 {
 		t.Errorf("%+v, and g is %v", sum, inside)
 	}

@@ -11,10 +11,11 @@ import (
 // Inside differ only with the neighbourhood method, where Alone includes risk that leaves the bank
 // and returns.
 type Baselines struct {
-	Self          []float64 // value without contributions from other accounts
-	Inside, Alone []float64 // values on the [Inside] and [Alone] networks
-	// Sends holds the values on the [Inside] network after the first iteration (q + Uq in the
-	// package comment). It is nil unless the neighbourhood method is used.
+	Self   []float64 // value without contributions from other accounts
+	Inside []float64 // like Alone, but accounts at other banks do not relay scores
+	Alone  []float64 // value on the [Alone] network
+	// Sends is like Inside, but holds the values after the first iteration (q + Uq in the package
+	// comment). It is nil unless the neighbourhood method is used.
 	Sends []float64
 }
 

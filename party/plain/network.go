@@ -83,17 +83,9 @@ func Join(ledgers []*ledger.Ledger) *Network {
 // If muted is not nil, edges for which it returns true carry a score of 0. The muted function must
 // be safe for concurrent use.
 func Alone(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network {
-	return local(l, muted, l.Rules.Neighbourhood)
-}
-
-// Inside is like [Alone], but accounts at other banks do not relay scores. Propagating on this
-// network therefore measures only the risk that has never left the bank.
-func Inside(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network { return local(l, muted, false) }
-
-func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *Network {
 	l = l.Compact()
 	n := newNetwork([]*ledger.Ledger{l}, make([]ledger.Matching, 1))
-	if throughOthers {
+	if l.Rules.Neighbourhood {
 		n.initial = append(n.initial, make([]float64, l.Endpoints()-len(n.initial))...)
 	}
 	for period := range l.Periods() {
