@@ -148,7 +148,7 @@ func TestTrainingIsTheSameFromTheCache(t *testing.T) {
 	train := func(read func(*folder) *learn.Features) string {
 		h := must(learn.NewHistory([]learn.Month{{Features: read(earlier[0])}, {Features: read(earlier[1])}, now}))
 		var files bytes.Buffer
-		check(must(h.Train(t.Context(), 1)).Encode(&files))
+		check(must(learn.Pipeline{Seed: 1, Judge: true}.Run(t.Context(), h)).Model.Encode(&files))
 		check(must(h.Release(func(sum, _ int64) (int64, error) { return sum, nil })).Encode(&files))
 		return files.String()
 	}

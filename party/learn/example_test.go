@@ -31,11 +31,11 @@ func Example() {
 	chosen := features.Select(labels.ByID)
 	history, err := learn.NewHistory([]learn.Month{{Features: features, Labels: labels}})
 	check(err)
-	model, err := history.Train(context.Background(), 1)
+	scoring, err := learn.Pipeline{Seed: 1, Judge: true}.Run(context.Background(), history)
 	check(err)
 
 	var secret bytes.Buffer // a model reveals which accounts were reported
-	check(model.Encode(&secret))
+	check(scoring.Model.Encode(&secret))
 	stored, err := learn.ParseModel(ledger.File{Name: "model.json", Data: secret.Bytes()})
 	check(err)
 	result, err := stored.Score(features, chosen.Reported) // for a later month, pass its features and nil

@@ -187,7 +187,7 @@ func precision(m *Model) float64 {
 func TestConsultHelps(t *testing.T) {
 	long.NoRace(t)
 	few := history(reporting(pastHistory().months[0].Features, mules-3, mules+2)) // three mules and two false reports
-	alone := must(few.Train(t.Context(), 1))
+	alone := must(few.train(t.Context(), judged))
 	advised := must(few.Consult(alone, peerExperience()))
 	if len(advised.Experience) != 2 || !advised.Checked || !(precision(advised) > precision(alone)+0.05) {
 		t.Errorf("few reports: %v alone, and %v with %d files, checked: %v",

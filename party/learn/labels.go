@@ -10,7 +10,7 @@ import (
 
 // Selection records which of a bank's labels are used for training and which are held back.
 type Selection struct {
-	Reported          []string       // sorted ids of the selected accounts, for [Features.Train]
+	Reported          []string       // sorted ids of the selected accounts, for [Model.Score]
 	Trained, HeldBack map[string]int // number of accounts per label
 	Unused            []string       // requested labels that match no account
 }

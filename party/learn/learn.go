@@ -11,16 +11,10 @@
 // Apart from the noise in a release, results depend on the input files and the seed, not on the
 // number of processors.
 //
-// A program needs [Read], [History], [Model] and [Experience] only to train a model itself. The
-// rest is exported for riskprop's own commands. Programs should start at
+// A program needs [Read], [History], [Pipeline], [Model] and [Experience] only to train a model
+// itself. The rest is exported for riskprop's own commands. Programs should start at
 // [riskprop/party/riskprop].
 package learn
-
-import (
-	"context"
-
-	"riskprop/party/ledger"
-)
 
 // Result holds a month's scores and the statistics of the model that produced them.
 type Result struct {
@@ -32,25 +26,4 @@ type Result struct {
 	Sent       []float64
 	Quality    Quality
 	Importance []Importance // features used by the trees, most important first
-}
-
-// Train trains on one month and scores it, given the ids of the accounts that are reported. It may
-// be called concurrently.
-func (f *Features) Train(ctx context.Context, reported []string, seed uint64) (*Result, error) {
-	labels := make(map[string]string)
-	for _, id := range reported {
-		if _, err := f.index(id); err != nil {
-			return nil, err
-		}
-		labels[id] = ledger.Reported
-	}
-	h, err := NewHistory([]Month{{Features: f, Labels: ledger.Labels{ByID: labels}}})
-	if err != nil {
-		return nil, err
-	}
-	m, err := h.Train(ctx, seed)
-	if err != nil {
-		return nil, err
-	}
-	return m.Score(f, reported)
 }

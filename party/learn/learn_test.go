@@ -44,9 +44,29 @@ func bank(seed uint64, size, mules int) (accounts, transactions string, ids []st
 	return a.String(), t.String(), ids
 }
 
+// judged holds the options for training a model and measuring its quality.
+var judged = Pipeline{Seed: 1, Judge: true}
+
+// trainAndScore trains on one month and scores it, given the ids of the accounts that are reported.
+func trainAndScore(ctx context.Context, f *Features, reported []string, seed uint64) (*Result, error) {
+	labels := make(map[string]string)
+	for _, id := range reported {
+		labels[id] = ledger.Reported
+	}
+	h, err := NewHistory([]Month{{Features: f, Labels: ledger.Labels{ByID: labels}}})
+	if err != nil {
+		return nil, err
+	}
+	m, err := h.train(ctx, Pipeline{Seed: seed, Judge: true})
+	if err != nil {
+		return nil, err
+	}
+	return m.Score(f, reported)
+}
+
 func train(t testing.TB, f *Features, reported []string, seed uint64) *Result {
 	t.Helper()
-	r, err := f.Train(t.Context(), reported, seed)
+	r, err := trainAndScore(t.Context(), f, reported, seed)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +99,7 @@ func history(months ...Month) *History { return must(NewHistory(months)) }
 // later month.
 var (
 	pastHistory = sync.OnceValue(func() *History { return history(reporting(standardFeatures(1, "a"), 0, 15)) })
-	pastModel   = sync.OnceValue(func() *Model { return must(pastHistory().Train(context.Background(), 1)) })
+	pastModel   = sync.OnceValue(func() *Model { return must(pastHistory().train(context.Background(), judged)) })
 	laterMonth  = sync.OnceValue(func() *Features { return standardFeatures(2, "a") })
 )
 
@@ -113,7 +133,7 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 	accounts, transactions, ids := bank(1, 200, 0)
 	months := []Month{reporting(read(accounts, transactions), 0, reports/2),
 		reporting(read(accounts, transactions), 0, reports)}
-	m := must(history(months...).Train(t.Context(), 1))
+	m := must(history(months...).train(t.Context(), judged))
 	if q := m.Quality; q.AUC > 0.6 || q.AveragePrecision > 1.4*q.BaseRate {
 		t.Errorf("%+v", q)
 	}
@@ -165,16 +185,17 @@ func TestTrainRefuses(t *testing.T) {
 	f := read(accounts, transactions)
 	train(t, f, ids[:MinReported], 1)
 	for _, n := range []int{0, MinReported - 1, MinReported + 1, len(ids)} {
-		if _, err := f.Train(t.Context(), ids[:n], 1); !errors.Is(err, ErrTooFew) {
+		if _, err := trainAndScore(t.Context(), f, ids[:n], 1); !errors.Is(err, ErrTooFew) {
 			t.Errorf("%d reported: %v", n, err)
 		}
 	}
-	if _, err := f.Train(t.Context(), []string{"stranger"}, 1); err == nil || errors.Is(err, ErrTooFew) {
+	withStranger := slices.Concat(ids[:MinReported], []string{"stranger"})
+	if _, err := trainAndScore(t.Context(), f, withStranger, 1); err == nil || errors.Is(err, ErrTooFew) {
 		t.Errorf("an unknown account: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := f.Train(ctx, ids[:MinReported], 1); !errors.Is(err, context.Canceled) {
+	if _, err := trainAndScore(ctx, f, ids[:MinReported], 1); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %v", err)
 	}
 }

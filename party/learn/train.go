@@ -18,11 +18,7 @@ const (
 	baseUnreported = 3600 // limit on unreported examples; draw raises it to at least 4 per reported example
 )
 
-// Train fits a model to the reports. It may be called concurrently.
-func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
-	return h.train(ctx, Pipeline{Seed: seed, Judge: true})
-}
-
+// train fits a model to the reports. It may be called concurrently.
 func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
 	if err := h.checkClassSizes(); err != nil {
 		return nil, err
