@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 func TestExport(t *testing.T) {
@@ -17,7 +18,7 @@ func TestExport(t *testing.T) {
 		t.Fatal(err)
 	}
 	read := func(f Folder) *ledger.Ledger {
-		l, err := ledger.Read(ledger.DefaultRules(), f.Bank, n.banks,
+		l, err := ledgertest.Read(ledgertest.Rules(), f.Bank, n.banks,
 			ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
 		if err != nil || len(l.Warnings) > 0 {
 			t.Fatal(l, err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/plain"
 )
 
@@ -25,7 +26,7 @@ func readAll(t *testing.T, folders []Folder) []*ledger.Ledger {
 	}
 	var ledgers []*ledger.Ledger
 	for _, f := range folders {
-		l, err := ledger.Read(ledger.DefaultRules(), f.Bank, banks,
+		l, err := ledgertest.Read(ledgertest.Rules(), f.Bank, banks,
 			ledger.File{Name: f.Bank + "/accounts.csv", Data: f.Accounts},
 			ledger.File{Name: f.Bank + "/transactions.csv", Data: f.Transactions})
 		if err != nil {

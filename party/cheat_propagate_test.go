@@ -12,6 +12,7 @@ import (
 	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
@@ -47,7 +48,7 @@ func (b *banks) ledger(t testing.TB, name string) *ledger.Ledger {
 	if !ok {
 		accounts = "p,0.125\n"
 	}
-	l, err := ledger.Read(propagate.Rules(b.manifest), name, b.roster.Names(),
+	l, err := ledgertest.Read(propagate.Rules(b.manifest), name, b.roster.Names(),
 		ledger.File{Name: "accounts.csv", Data: []byte("id,risk_score\n" + accounts)},
 		ledger.File{Name: "transactions.csv",
 			Data: []byte("id_source,bank_source,id_destination,bank_destination,amount,period\n" + transactions)})

@@ -15,6 +15,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
@@ -326,7 +327,7 @@ func (r *recording) readBooks(names []string) error {
 	}
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,period\n"
 	for bank, name := range names {
-		l, err := ledger.Read(propagate.Rules(r.manifest), name, names,
+		l, err := ledgertest.Read(propagate.Rules(r.manifest), name, names,
 			ledger.File{Data: append([]byte("id,risk_score\n"), accounts[bank]...)},
 			ledger.File{Data: append([]byte(header), payments[bank]...)})
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -196,7 +197,7 @@ func (s *scenario) propagate(t *testing.T, d *datadriven.TestData) {
 	s.session = party.Session{Proto: schema.Propagate, ID: manifest.Session, Roster: s.roster}
 	s.first = func(t *testing.T, member int) party.Round {
 		files := s.banks[s.roster.Member(member).Name]
-		l, err := ledger.Read(ledger.Rules{}, s.roster.Member(member).Name, s.roster.Names(),
+		l, err := ledgertest.Read(ledger.Rules{}, s.roster.Member(member).Name, s.roster.Names(),
 			ledger.File{Name: "accounts.csv", Data: []byte(files[0])},
 			ledger.File{Name: "transactions.csv", Data: []byte(files[1])})
 		if err != nil {

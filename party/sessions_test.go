@@ -11,6 +11,7 @@ import (
 	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -103,7 +104,7 @@ func propagateVersion(t *testing.T, version uint8) (partytest.Session, func(memb
 		if member >= 0 {
 			transactions := ledger.File{Name: files[member].Name,
 				Data: append([]byte(transactionColumns), files[member].Data...)}
-			l, err := ledger.Read(propagate.Rules(manifest), w.roster.Member(member).Name, w.roster.Names(),
+			l, err := ledgertest.Read(propagate.Rules(manifest), w.roster.Member(member).Name, w.roster.Names(),
 				ledger.File{Name: "accounts.csv", Data: []byte(accountColumns + accounts[member])}, transactions)
 			if err != nil {
 				t.Fatal(err)

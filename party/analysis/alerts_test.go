@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 // withSuspects returns a joint result with 40 ordinary accounts, twelve leads named l00 to l11 in
@@ -37,9 +38,9 @@ func withSuspects(t *testing.T, rules ledger.Rules, suspects int) *Result {
 // However many accounts start at 1, the other alerts and their threshold stay the same, and their
 // cases come first.
 func TestAccountsStartingAtOneAreCountedSeparately(t *testing.T) {
-	neighbourhood := ledger.DefaultRules()
+	neighbourhood := ledgertest.Rules()
 	neighbourhood.Neighbourhood = true
-	for _, rules := range []ledger.Rules{ledger.DefaultRules(), neighbourhood} {
+	for _, rules := range []ledger.Rules{ledgertest.Rules(), neighbourhood} {
 		least := withSuspects(t, rules, 0).alerts().Least
 		for _, suspects := range []int{1, 10, 45} {
 			r := withSuspects(t, rules, suspects)
@@ -67,7 +68,7 @@ func TestAccountsStartingAtOneAreCountedSeparately(t *testing.T) {
 
 // Without its cases.csv, the previous run's alerts are estimated by the same rule.
 func TestInferredAlertsCountAccountsStartingAtOneSeparately(t *testing.T) {
-	r := withSuspects(t, ledger.DefaultRules(), 15)
+	r := withSuspects(t, ledgertest.Rules(), 15)
 	var scores []ledger.Score
 	for _, a := range r.Accounts {
 		scores = append(scores, a.Score)
@@ -82,7 +83,7 @@ func TestInferredAlertsCountAccountsStartingAtOneSeparately(t *testing.T) {
 
 // The suspect "faded" has so much other income that it is no alert. It still explains the lead.
 func TestReportMarksAccountsStartingAtOne(t *testing.T) {
-	l := read(t, ledger.DefaultRules().Itemized(), "alerted,1,\nfaded,1,\nlead,0,\n",
+	l := read(t, ledgertest.Rules().Itemized(), "alerted,1,\nfaded,1,\nlead,0,\n",
 		"alerted,here,lead,here,9000,0,\nfaded,here,lead,here,10,0,\nwages,there,faded,here,90000,0,\n")
 	r := Alone(l, banks, []float64{0.9})
 	page := string(r.html())

@@ -20,6 +20,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 	"riskprop/party/store"
@@ -267,7 +268,7 @@ func (b *books) files(bank string) (accounts, transactions []byte) {
 func (b *books) ledger(t *testing.T, bank string, rules ledger.Rules) *ledger.Ledger {
 	t.Helper()
 	accounts, transactions := b.files(bank)
-	l, err := ledger.Read(rules.Itemized(), bank, consortium,
+	l, err := ledgertest.Read(rules.Itemized(), bank, consortium,
 		ledger.File{Name: store.AccountsFile, Data: accounts},
 		ledger.File{Name: store.TransactionsFile, Data: transactions})
 	if err != nil {
@@ -280,7 +281,7 @@ func (b *books) ledger(t *testing.T, bank string, rules ledger.Rules) *ledger.Le
 // initial score.
 func (b *books) alone(t *testing.T) *analysis.Result {
 	t.Helper()
-	r := analysis.Alone(b.ledger(t, home, ledger.DefaultRules()), consortium, []float64{0.5})
+	r := analysis.Alone(b.ledger(t, home, ledgertest.Rules()), consortium, []float64{0.5})
 	r.Labels.Outcomes = b.outcomes
 	return r
 }

@@ -17,6 +17,7 @@ import (
 
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 )
 
@@ -39,7 +40,7 @@ func fourCases(t *testing.T) *Result {
 	quoted := func(text string) string { return `"` + strings.ReplaceAll(text, `"`, `""`) + `"` }
 	fill := strings.NewReplacer("IBAN", ibanID, "MULE", quoted(markupID), "PAYER", quoted(markupPayer),
 		"BANK", quoted(markupBank), "KIND", quoted(markupKind)).Replace
-	l, err := ledger.Read(ledger.DefaultRules().Itemized(), "here", banks,
+	l, err := ledgertest.Read(ledgertest.Rules().Itemized(), "here", banks,
 		ledger.File{Name: "A.csv", Data: []byte(fill(`id,risk_score,own_funds
 IBAN,0.1,
 MULE,0.1,
@@ -402,13 +403,13 @@ func TestBrowser(t *testing.T) {
 			accounts += fmt.Sprintf("a%d,1,\n", i)
 			payments += fmt.Sprintf("a%d,here,a%d,here,9000,0,\n", i-1, i)
 		}
-		r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5})
+		r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})
 		v := visitor{Tab: browser.Open(t, r.html(), emulate("screen", "light", true)), t: t}
 		v.Expect(".graph", "e.parentElement.scrollWidth <= e.parentElement.clientWidth", "true")
 		v.Expect(".graph rect", framed, slices.Repeat([]string{"true"}, length)...)
 	})
 	t.Run("large amounts stay in their cells", func(t *testing.T) {
-		l := read(t, ledger.DefaultRules().Itemized(), "a,0.5,\n",
+		l := read(t, ledgertest.Rules().Itemized(), "a,0.5,\n",
 			"x,there,a,here,866107484000,0,\na,here,y,there,818159139000,0,\n")
 		v := visitor{Tab: browser.Open(t, Alone(l, banks, []float64{0.5}).html(), emulate("screen", "light", true)), t: t}
 		v.Expect(".case > summary .figure", "e.scrollWidth <= e.clientWidth", "true", "true")

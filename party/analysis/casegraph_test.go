@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/analysis/internal/htmlreport"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 // Thirty reported customers with tiny payments must not push the largest flows or the accounts to
@@ -21,7 +22,7 @@ func TestGraphOfAHub(t *testing.T) {
 		payments += fmt.Sprintf("reported%d,here,hub,here,%d,0,\n", i, 40-i)
 		payments += fmt.Sprintf("payer%d,there,hub,here,%d,0,\n", i, 5000-10*i)
 	}
-	r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.1})
+	r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.1})
 	r.Labels.Outcomes = outcomes
 	c := r.views(1)[0]
 	g := r.graph(c)
@@ -60,7 +61,7 @@ func TestGraphsShowAccountsToAskAbout(t *testing.T) {
 
 // The payment that joins a small alert to a large one is drawn, however minor it is.
 func TestGraphIsConnected(t *testing.T) {
-	l := read(t, ledger.DefaultRules().Itemized(), "large,1,\nsmall,1,\n",
+	l := read(t, ledgertest.Rules().Itemized(), "large,1,\nsmall,1,\n",
 		"large,here,exit,there,90000,0,\nsmall,here,exit,there,100,0,\n")
 	r := Alone(l, banks, []float64{0.5})
 	if g := r.graph(r.views(1)[0]); len(g.Nodes) != 3 || len(g.Arrows) != 2 {
@@ -79,7 +80,7 @@ func TestDenseGraphShowsWhereTheMoneyWent(t *testing.T) {
 			payments += fmt.Sprintf("payer%d,there,mule%d,here,5000,0,\n", payer, i)
 		}
 	}
-	r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5})
+	r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})
 	r.Limits.Alerts = mules
 	g, toBoss := r.graph(r.views(1)[0]), 0
 	for _, a := range g.Arrows {
@@ -103,7 +104,7 @@ b,here,c,here,866107484,YEAR-03-08
 c,here,y,there,866107484,YEAR-03-09
 `
 	for year, want := range map[string]int{"2024": 0, "2025": 4} {
-		l, err := ledger.Read(ledger.DefaultRules().Itemized(), "here", banks,
+		l, err := ledgertest.Read(ledgertest.Rules().Itemized(), "here", banks,
 			ledger.File{Data: []byte("id,risk_score\na,0.5\nb,0.5\nc,0.5\n")},
 			ledger.File{Data: []byte(strings.ReplaceAll(payments, "YEAR", year))})
 		if err != nil {
@@ -129,7 +130,7 @@ func TestLargeGraphShowsAccountStartingAtOne(t *testing.T) {
 		accounts += fmt.Sprintf("lead%02d,0,\n", i)
 		payments += fmt.Sprintf("suspect,here,lead%02d,here,5000,0,\n", i)
 	}
-	r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5})
+	r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})
 	r.Limits.Alerts = 3 * drawnAlerts
 	var names []string
 	for _, n := range r.graph(r.views(1)[0]).Nodes {

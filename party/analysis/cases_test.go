@@ -14,6 +14,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/store"
 	"riskprop/schema"
@@ -29,7 +30,7 @@ func monthlyResult(t *testing.T, covers string, ids ...string) *Result {
 		accounts, scores = accounts+fmt.Sprintf("%s,%v,100\n", id, x), append(scores, ledger.Score{ID: id, Initial: x, Final: x})
 	}
 	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1, Parameters: map[string]string{"covers": covers}}
-	return newResult(run, read(t, ledger.DefaultRules().Itemized(), accounts, ""), scores)
+	return newResult(run, read(t, ledgertest.Rules().Itemized(), accounts, ""), scores)
 }
 
 func TestFollow(t *testing.T) {
@@ -105,7 +106,7 @@ func TestPageStaysSmall(t *testing.T) {
 		}
 	}
 	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 3},
-		read(t, ledger.DefaultRules().Itemized(), rows.String(), payments.String()), scores)
+		read(t, ledgertest.Rules().Itemized(), rows.String(), payments.String()), scores)
 	r.Labels.Outcomes = outcomes
 	if size := len(r.html()); len(r.Cases()) != alerts || len(r.report().Table) != DefaultTop || size > 5e6 {
 		t.Errorf("%d cases, %d bytes", len(r.Cases()), size)
@@ -119,7 +120,7 @@ func TestAsk(t *testing.T) {
 		for i := range 12 {
 			accounts, payments = accounts+fmt.Sprintf("c%d,0,\n", i), payments+fmt.Sprintf("c%d,here,shop,there,50,0,\n", i)
 		}
-		list := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
+		list := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
 		if len(list) != 1 || len(list[0].Ask) != want || len(list[0].Counterparties) != 1 {
 			t.Errorf("%d: %+v", paid, list)
 		}
@@ -136,7 +137,7 @@ func TestNoteOnSums(t *testing.T) {
 		for i := range c.others {
 			accounts, payments = accounts+fmt.Sprintf("c%d,0,\n", i), payments+fmt.Sprintf("c%d,here,shop,there,%d,0,\n", i, c.each)
 		}
-		list := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
+		list := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
 		if note := list[0].Counterparties[0].Note(); note == "" || strings.Contains(note, "smaller") != c.smaller {
 			t.Errorf("%+v: %q", c, note)
 		}
@@ -157,7 +158,7 @@ func TestRingLargerThanAlertLimit(t *testing.T) {
 		accounts, payments = accounts+s.ID+",0.01,\n", payments+fmt.Sprintf("%s,there,%s,here,9000,0,\n", payer, s.ID)
 		scores = append(scores, s)
 	}
-	l := read(t, ledger.DefaultRules().Itemized(), accounts, payments)
+	l := read(t, ledgertest.Rules().Itemized(), accounts, payments)
 	list := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Cases()
 	if len(list) != 1 || len(list[0].Alerts) != 10 || len(list[0].Ask) != 1 || list[0].Counterparties[0].Payer.Suspects != 20 {
 		t.Errorf("%+v", list)
@@ -193,7 +194,7 @@ func TestRoute(t *testing.T) {
 		",,a,here,50,0,\nx,there,a,here,50,0,":             {"own funds (50 %) and x at there", ""},
 		"a,here,N/A,far,100,0,\na,here,,,100,0,withdrawal": {"", "cash (50 %) and unnamed accounts"},
 	} {
-		r := Alone(read(t, ledger.DefaultRules().Itemized(), "a,1,\n", payments), banks, []float64{0.5})
+		r := Alone(read(t, ledgertest.Rules().Itemized(), "a,1,\n", payments), banks, []float64{0.5})
 		if from, through, to := r.Cases()[0].Route(); [2]string{from, to} != want || through != "a" {
 			t.Errorf("%q, %q, %q; want %q", from, through, to, want)
 		}

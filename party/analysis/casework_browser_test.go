@@ -16,6 +16,7 @@ import (
 
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 )
 
@@ -31,7 +32,7 @@ acc2,here,acc22,yonder,90000,2026-11-20
 acc31,there,=acc3,here,50000,2026-11-03
 acc41,there,acc4,here,70000,2026-11-04
 `
-	l, err := ledger.Read(ledger.DefaultRules().Itemized(), "here", banks,
+	l, err := ledgertest.Read(ledgertest.Rules().Itemized(), "here", banks,
 		ledger.File{Data: []byte("id,risk_score\n=acc3,0.2\nacc1,0.4\nacc2,0.1\nacc4,0.3\nacc5,0\n")},
 		ledger.File{Data: []byte(payments)})
 	if err != nil {
@@ -42,7 +43,8 @@ acc41,there,acc4,here,70000,2026-11-04
 		scores = append(scores, ledger.Score{ID: l.Accounts[i].ID, Initial: l.Accounts[i].Score, Final: final})
 	}
 	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
-	r.Labels, err = l.ReadLabels(ledger.File{Data: []byte("id,label,date\nacc4,reported,2026-10\n" + moreLabels)})
+	r.Labels, err = ledgertest.Labels(l,
+		ledger.File{Data: []byte("id,label,date\nacc4,reported,2026-10\n" + moreLabels)})
 	if err != nil {
 		t.Fatal(err)
 	}

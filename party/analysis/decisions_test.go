@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 // For undated payments, suggested labels use the session's month. If the labels file is undated,
 // the page does not offer to clear a reported account, since that would withdraw the report.
 func TestChoicesWithoutDates(t *testing.T) {
-	l := read(t, ledger.DefaultRules().Itemized(), "a,1,\n", "x,there,a,here,10,0,\n")
+	l := read(t, ledgertest.Rules().Itemized(), "a,1,\n", "x,there,a,here,10,0,\n")
 	for labels, want := range map[string]map[string]string{
 		"id|label|date\na|reported|2026-10\n": {
 			ledger.Reported: "a%7Creported%7C2026-11%0A", ledger.Cleared: "a%7Ccleared%7C2026-11%0A"},
@@ -45,7 +46,7 @@ func TestPaymentsOfManyMonths(t *testing.T) {
 		for _, date := range c.dates {
 			rows += "x,there,a,here,10," + date + "\n"
 		}
-		l, err := ledger.Read(ledger.DefaultRules().Itemized(), "here", banks,
+		l, err := ledgertest.Read(ledgertest.Rules().Itemized(), "here", banks,
 			ledger.File{Data: []byte("id,risk_score\na,0\n")}, ledger.File{Data: []byte(rows)})
 		if err != nil {
 			t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/store"
 )
@@ -48,7 +49,7 @@ func (p *testBank) run(folder, joint, local string, previous ...string) *Result 
 		run.Session, run.Local = "", &Local{}
 		run.Parameters = map[string]string{"covers": month}
 	}
-	l := read(p.T, ledger.DefaultRules().Itemized(), accounts, "")
+	l := read(p.T, ledgertest.Rules().Itemized(), accounts, "")
 	r := newResult(run, l, scores)
 	text := "id,label,date\n" + strings.Join(strings.Fields(p.labels), "\n") + "\n"
 	r.Labels = ledger.ReadJournal(ledger.File{Data: []byte(text)}, ledger.JournalFormat{}).Labels(l)

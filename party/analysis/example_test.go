@@ -18,7 +18,7 @@ func Example() {
 			"b1,bob,shop,alice,100\n")},
 	}
 	banks := []string{"alice", "bob"}
-	l, err := files.Read(ledger.DefaultRules(), "alice", banks)
+	l, err := files.Read(ledger.Rules{OwnFunds: true, Outside: true}, "alice", banks)
 	if err != nil {
 		log.Fatal(err)
 	}

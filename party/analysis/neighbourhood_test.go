@@ -10,6 +10,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/plain"
 	"riskprop/schema"
 )
@@ -20,7 +21,8 @@ func exampleResult(t *testing.T, p config.Parameters) *Result {
 	names := []string{"alice", "bob", "charlie"}
 	var ledgers []*ledger.Ledger
 	for _, f := range exampledata.Folders() {
-		l, err := ledger.Read(p.Rules(), f.Bank, names, ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
+		l, err := ledgertest.Read(p.Rules(), f.Bank, names, ledger.File{Data: f.Accounts},
+			ledger.File{Data: f.Transactions})
 		if err != nil {
 			t.Fatal(err)
 		}

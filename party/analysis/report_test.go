@@ -13,6 +13,7 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 )
 
@@ -30,7 +31,7 @@ func sample(t *testing.T, text string) *Result {
 		text = string(runes[:90])
 	}
 	quoted := `"` + strings.ReplaceAll(text, `"`, `""`)
-	l := read(t, ledger.DefaultRules(), quoted+`a",0.8,`+"\n"+quoted+`b",0.1,5`+"\nc,0.2,\nd,0.01,\n",
+	l := read(t, ledgertest.Rules(), quoted+`a",0.8,`+"\n"+quoted+`b",0.1,5`+"\nc,0.2,\nd,0.01,\n",
 		quoted+`x",there,`+quoted+`b",here,45,0,`+"\n"+quoted+`a",here,c,here,10,0,`+"\n")
 	scores := []ledger.Score{{ID: text + "a", Initial: 0.8, Final: 0.8}, {ID: text + "b", Initial: 0.1, Final: 0.5}, {ID: "c", Initial: 0.2, Withheld: true},
 		{ID: "d", Initial: 0.01, Final: 0.01}}
@@ -182,7 +183,7 @@ func thirtyAccounts(t *testing.T, score func(i int) ledger.Score) *Result {
 		fmt.Fprintf(&accounts, "%s,%v,\n", s.ID, s.Initial)
 		scores = append(scores, s)
 	}
-	l := read(t, ledger.DefaultRules(), accounts.String(), "x,there,a29,here,10,0,\n")
+	l := read(t, ledgertest.Rules(), accounts.String(), "x,there,a29,here,10,0,\n")
 	return newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
 }
 

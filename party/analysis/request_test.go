@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -16,6 +17,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/plain"
 	"riskprop/party/store"
 	"riskprop/schema"
@@ -68,7 +70,7 @@ func requestResult(t *testing.T, p config.Parameters, bank, accounts, payments s
 	t.Helper()
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,date\n"
 	members := []string{"here", "there", "yonder"}
-	l, err := ledger.Read(p.Rules().Itemized(), bank, members,
+	l, err := ledgertest.Read(p.Rules().Itemized(), bank, members,
 		ledger.File{Name: "accounts.csv", Data: []byte("id,risk_score\n" + accounts)},
 		ledger.File{Name: "transactions.csv", Data: []byte(header + payments)})
 	if err != nil {
@@ -116,11 +118,21 @@ func requestTexts(t *testing.T, files []disk.File) map[string]string {
 	return texts
 }
 
+// requestByNumber calls [analysis.Result.RequestsFor] with case numbers.
+func requestByNumber(r *analysis.Result, casesFile string, numbers []int, all bool) ([]disk.File, error) {
+	var names []string
+	for _, number := range numbers {
+		names = append(names, strconv.Itoa(number))
+	}
+	files, _, err := r.RequestsFor(casesFile, names, all)
+	return files, err
+}
+
 // requestsOf returns the request files for the given case numbers, keyed by path. cases is the
 // content of cases.csv.
 func requestsOf(t *testing.T, r *analysis.Result, cases string, all bool, numbers ...int) map[string]string {
 	t.Helper()
-	files, err := r.Requests(requestFile(t, store.CasesFile, cases), numbers, all)
+	files, err := requestByNumber(r, requestFile(t, store.CasesFile, cases), numbers, all)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -283,7 +295,7 @@ func TestRequestRejectsInvalidSelection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := requestSample(t)
 			r.Labels.Outcomes = map[string]string{"H3": ledger.Cleared}
-			files, err := r.Requests(requestFile(t, store.CasesFile, c.cases), c.numbers, false)
+			files, err := requestByNumber(r, requestFile(t, store.CasesFile, c.cases), c.numbers, false)
 			if err == nil || !strings.Contains(err.Error(), c.want) || files != nil {
 				t.Errorf("%d files and %v, want an error with %q", len(files), err, c.want)
 			}

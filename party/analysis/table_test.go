@@ -10,6 +10,7 @@ import (
 
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/plain"
 )
 
@@ -19,7 +20,8 @@ var banks = []string{"here", "there", "yonder"}
 // read parses the ledger of bank "here" from CSV rows without headers.
 func read(t *testing.T, rules ledger.Rules, accounts, transactions string) *ledger.Ledger {
 	t.Helper()
-	l, err := ledger.Read(rules, "here", banks, ledger.File{Name: "A.csv", Data: []byte("id,risk_score,own_funds\n" + accounts)},
+	l, err := ledgertest.Read(rules, "here", banks,
+		ledger.File{Name: "A.csv", Data: []byte("id,risk_score,own_funds\n" + accounts)},
 		ledger.File{Name: "T.csv", Data: []byte("id_source,bank_source,id_destination,bank_destination,amount,period,kind\n" + transactions)})
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +33,8 @@ func read(t *testing.T, rules ledger.Rules, accounts, transactions string) *ledg
 func TestStory(t *testing.T) {
 	var ledgers []*ledger.Ledger
 	for _, f := range exampledata.Folders() {
-		l, err := ledger.Read(ledger.Rules{}, f.Bank, []string{"alice", "bob", "charlie"}, ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
+		l, err := ledgertest.Read(ledger.Rules{}, f.Bank, []string{"alice", "bob", "charlie"},
+			ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -52,7 +55,7 @@ func TestStory(t *testing.T) {
 // The test uses one iteration with δ = 0.5, so the expected score components follow directly from
 // the payments.
 func TestScoreComponents(t *testing.T) {
-	l := read(t, ledger.DefaultRules(), "a,0.8,\nb,0.4,50\nc,0,\nd,0.6,\n",
+	l := read(t, ledgertest.Rules(), "a,0.8,\nb,0.4,50\nc,0,\nd,0.6,\n",
 		"a,here,b,here,25,0,\nx,there,b,here,25,0,\nx,there,c,here,10,0,\na,here,d,here,5,0,wages\n")
 	scores := []ledger.Score{{ID: "a", Initial: 0.8, Final: 0.8}, {ID: "b", Initial: 0.4, Final: 0.525},
 		{ID: "c", Final: 0.25}, {ID: "d", Initial: 0.6, Withheld: true}}

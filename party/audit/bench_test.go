@@ -17,6 +17,7 @@ import (
 	"riskprop/party/internal/evidence"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/testbed"
 	"riskprop/party/propagate"
@@ -42,7 +43,8 @@ func exportPropagation(b *testing.B) (path string, key *keygen.Done) {
 	}
 	var machines []*party.Machine
 	for i, f := range folders {
-		l, err := ledger.Read(ledger.Rules{}, f.Bank, roster.Names(), ledger.File{Name: "accounts", Data: f.Accounts}, ledger.File{Name: "transactions", Data: f.Transactions})
+		l, err := ledgertest.Read(ledger.Rules{}, f.Bank, roster.Names(),
+			ledger.File{Name: "accounts", Data: f.Accounts}, ledger.File{Name: "transactions", Data: f.Transactions})
 		if err != nil {
 			b.Fatal(err)
 		}

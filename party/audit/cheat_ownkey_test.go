@@ -10,6 +10,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/testbed"
 	"riskprop/party/propagate"
@@ -34,7 +35,7 @@ func (s *fixture) playOwnKey(version uint8) (as, grant request) {
 		if name != "charlie" {
 			rows += "x,alice,x,bob,10\n"
 		}
-		l, err := ledger.Read(propagate.Rules(manifest), name, roster.Names(),
+		l, err := ledgertest.Read(propagate.Rules(manifest), name, roster.Names(),
 			ledger.File{Data: []byte("id,risk_score\nx,0.5\n")}, ledger.File{Data: []byte(rows)})
 		noError(t, err)
 		c := propagate.Config{Manifest: manifest, Roster: roster, Ledger: l}

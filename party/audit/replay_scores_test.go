@@ -7,6 +7,7 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/schema"
 )
 
@@ -33,7 +34,8 @@ func TestScoresDifference(t *testing.T) {
 // Columns derived from the scores and the bank's data must have the right values, even if a
 // spreadsheet has reformatted them.
 func TestReasonsDifference(t *testing.T) {
-	l, err := ledger.Read(ledger.Rules{}, "alice", []string{"alice", "bob"}, ledger.File{Data: []byte("id,risk_score\n=a,0.125\nb,0.5\nc,0.5\n")},
+	l, err := ledgertest.Read(ledger.Rules{}, "alice", []string{"alice", "bob"},
+		ledger.File{Data: []byte("id,risk_score\n=a,0.125\nb,0.5\nc,0.5\n")},
 		ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,=a,alice,3\nb,alice,=a,alice,1\n")})
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +114,8 @@ func TestReportCountsExclusions(t *testing.T) {
 // The columns that explain a score must omit exactly the incoming payments that the session
 // dropped.
 func TestReasonsWithDroppedIncome(t *testing.T) {
-	l, err := ledger.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}, ledger.File{Data: []byte("id,risk_score\na,0.5\nb,0.5\n")},
+	l, err := ledgertest.Read(ledgertest.Rules(), "alice", []string{"alice", "bob"},
+		ledger.File{Data: []byte("id,risk_score\na,0.5\nb,0.5\n")},
 		ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,a,alice,1\nx,bob,b,alice,1\n")})
 	if err != nil {
 		t.Fatal(err)

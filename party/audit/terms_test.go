@@ -24,6 +24,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
@@ -143,7 +144,7 @@ func (c *monthFixture) machine(name rune, consortium *config.Consortium) *party.
 	roster := consortium.Roster()
 	manifest, err := c.terms.Session.PropagateManifest(consortium, [32]byte{})
 	noError(c.T, err)
-	l, err := ledger.Read(propagate.Rules(manifest), string(name), roster.Names(),
+	l, err := ledgertest.Read(propagate.Rules(manifest), string(name), roster.Names(),
 		ledger.File{Name: "accounts", Data: []byte(testbed.MonthAccounts)},
 		ledger.File{Name: "transactions", Data: []byte(testbed.MonthTransactions)})
 	noError(c.T, err)

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/store"
 )
@@ -143,7 +144,7 @@ func TestTrainingIsTheSameFromTheCache(t *testing.T) {
 	for i := range 12 {
 		labels = fmt.Appendf(labels, "a%d,reported,2026-%02d\n", i, 1+i%3)
 	}
-	now.Labels = must(now.Ledger.ReadLabels(ledger.File{Data: labels}))
+	now.Labels = must(ledgertest.Labels(now.Ledger, ledger.File{Data: labels}))
 	now.Dates = now.Labels.Dates
 	train := func(read func(*folder) *learn.Features) string {
 		h := must(learn.NewHistory([]learn.Month{{Features: read(earlier[0])}, {Features: read(earlier[1])}, now}))
@@ -222,7 +223,7 @@ func TestPreparedIsParsedOnce(t *testing.T) {
 			continue
 		}
 		scores := make([]float64, len(p.Features.Ledger.Accounts))
-		f.write(store.AccountsFile, must(p.Features.Ledger.Rescore(f.files().Accounts, scores)))
+		f.write(store.AccountsFile, must(p.Features.Ledger.RescoreSent(f.files().Accounts, scores, scores)))
 		p.Rescored(t.Context(), f.files())
 		must(f.EarlierMonth(t.Context(), f.files(), "alice"))
 		got, fresh := must(f.Ledger(f.files(), rules, "alice", banks)), must(f.files().Read(rules, "alice", banks))

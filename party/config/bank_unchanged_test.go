@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/store"
 )
 
@@ -32,13 +32,13 @@ func TestFileChangesBetweenPasses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if l, err := files.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}); err != nil || l.Len() != 1 {
+		if l, err := files.Read(ledgertest.Rules(), "alice", []string{"alice", "bob"}); err != nil || l.Len() != 1 {
 			t.Fatalf("%+v, %v", l, err)
 		}
 		if err := change(filepath.Join(dir, store.TransactionsFile)); err != nil {
 			t.Fatal(err)
 		}
-		if l, err := files.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}); err == nil {
+		if l, err := files.Read(ledgertest.Rules(), "alice", []string{"alice", "bob"}); err == nil {
 			t.Errorf("%s: read as %+v", name, l)
 		}
 	}

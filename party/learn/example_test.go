@@ -26,8 +26,9 @@ func Example() {
 
 	features, err := learn.Read(context.Background(), files, bank.Bank)
 	check(err)
-	labels, err := features.Ledger.ReadLabels(ledger.File{Name: "labels.csv", Data: bank.Labels})
-	check(err)
+	journal := ledger.ReadJournal(ledger.File{Name: "labels.csv", Data: bank.Labels}, ledger.JournalFormat{})
+	check(journal.Err())
+	labels := journal.Labels(features.Ledger)
 	chosen := features.Select(labels.ByID)
 	history, err := learn.NewHistory([]learn.Month{{Features: features, Labels: labels}})
 	check(err)
@@ -40,7 +41,7 @@ func Example() {
 	check(err)
 	result, err := stored.Score(features, chosen.Reported) // for a later month, pass its features and nil
 	check(err)
-	rescored, err := features.Ledger.Rescore(files.Accounts, result.Scores)
+	rescored, err := features.Ledger.RescoreSent(files.Accounts, result.Scores, result.Scores)
 	check(err)
 	files.Accounts = ledger.File{Name: "accounts.csv", Data: rescored}
 

@@ -25,7 +25,7 @@ var ErrTooFew = errors.New("too few labels to learn from")
 type Month struct {
 	*Features
 	Labels ledger.Labels
-	Dates  map[string]ledger.Date // label dates by account id; see [ledger.Ledger.ReadLabelDates]
+	Dates  map[string]ledger.Date // label dates by account id; see [ledger.Labels]
 }
 
 // History holds a bank's training data for a sequence of months. Each report of a suspicious

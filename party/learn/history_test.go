@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 // dated returns features for account x and the accounts in ids. Account x makes one payment per day
@@ -26,7 +27,8 @@ func dated(from, to string, ids ...string) *Features {
 // "id,label,date" records.
 func labelled(f *Features, rows string) Month {
 	file := ledger.File{Name: "labels.csv", Data: []byte("id,label,date\n" + strings.ReplaceAll(rows, " ", "\n"))}
-	return Month{f, must(f.Ledger.ReadLabels(file)), must(f.Ledger.ReadLabelDates(file))}
+	labels := must(ledgertest.Labels(f.Ledger, file))
+	return Month{f, labels, labels.Dates}
 }
 
 // listClass formats each example in class as its account id and month index, as in "c0 n1".

@@ -18,7 +18,7 @@ type Selection struct {
 // Select chooses the accounts to train on as reported: those labelled [ledger.Reported] or,
 // ignoring case, with one of the additional labels in more. Accounts with other labels are held
 // back, which means that training treats them as unlabelled. The labels map is keyed by account id,
-// as returned by [ledger.Ledger.ReadLabels]; unknown ids are skipped.
+// like [ledger.Labels.ByID]; unknown ids are skipped.
 func (f *Features) Select(labels map[string]string, more ...string) Selection {
 	s := Selection{Trained: make(map[string]int), HeldBack: make(map[string]int), Unused: slices.Clone(more)}
 	for _, id := range slices.Sorted(maps.Keys(labels)) {

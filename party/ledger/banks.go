@@ -11,14 +11,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Banks returns the sorted bank names in transactions, always including own, the caller's bank.
+// Banks returns the sorted bank names in f.Transactions, always including own, the caller's bank.
 // Names that differ from the caller's only in case, accents, spacing, punctuation or character
-// width are omitted as typos. Banks may miss names in rows that [Read] rejects.
-func Banks(own string, transactions File) ([]string, error) {
-	return Files{Transactions: transactions}.Banks(own)
-}
-
-// Banks is like the function [Banks], but reads f.Transactions.
+// width are omitted as typos. Banks may miss names in rows that [Files.Read] rejects.
 func (f Files) Banks(own string) ([]string, error) {
 	t, err := open(f.Transactions, []string{"bank_source", "bank_destination"}, 2)
 	if errors.Is(err, tabular.ErrEmpty) {

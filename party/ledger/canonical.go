@@ -6,8 +6,8 @@ import (
 
 // Canonical returns e with its account ids in the form that banks compare. If r.Reconcile is set,
 // ids that are entirely lower case become upper case. This cannot make two accounts collide,
-// because [Read] has already merged such spellings. Two banks therefore count the same number of
-// payers on their shared edges.
+// because [Files.Read] has already merged such spellings. Two banks therefore count the same number
+// of payers on their shared edges.
 func (r Rules) Canonical(e Edge) Edge {
 	if r.Reconcile {
 		e.Source.ID, e.Destination.ID = canonical(e.Source.ID), canonical(e.Destination.ID)

@@ -4,7 +4,8 @@ import "testing"
 
 func TestIDsDifferingOnlyInCase(t *testing.T) {
 	read := func(reconcile bool, accounts, rows string) (*Ledger, error) {
-		return Read(Rules{Reconcile: reconcile}, "alice", []string{"alice", "bob"}, File{Data: []byte("id,risk_score\n" + accounts)},
+		return readFiles(Rules{Reconcile: reconcile}, "alice", []string{"alice", "bob"},
+			File{Data: []byte("id,risk_score\n" + accounts)},
 			File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n" + rows)})
 	}
 	const lower, upper = "b1,bob,aB,alice,1\n", "B1,bob,aB,alice,2\n"

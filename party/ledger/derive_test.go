@@ -6,6 +6,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 func TestMinAmount(t *testing.T) {
@@ -14,7 +15,7 @@ func TestMinAmount(t *testing.T) {
 			"x,bob,a,alice,6,0\nx,bob,a,alice,4," + periods + "\n" + // together exactly the minimum amount
 			"a,alice,x,bob,9.9999,0\na,alice,b,alice,1,0\n,,a,alice,1,0\no,outside,a,alice,1,0\n"
 		rules := ledger.Rules{OwnFunds: true, Outside: true, Reconcile: true, MinAmount: fixed.Units(least)}
-		l, err := ledger.Read(rules, "alice", []string{"alice", "bob"},
+		l, err := ledgertest.Read(rules, "alice", []string{"alice", "bob"},
 			ledger.File{Data: []byte("id,risk_score\na,0\nb,0\n")}, ledger.File{Data: []byte(rows)})
 		if err != nil {
 			t.Fatal(err)

@@ -14,7 +14,7 @@ const iban, spacedIBAN = "NL91ABNA0417164300", "nl91 abna 0417 1643 00"
 
 func readAs(reconcile bool, accounts, transactions string) (*Ledger, error) {
 	rules := Rules{OwnFunds: true, Outside: true, Reconcile: reconcile}
-	return Read(rules, "alice", banks, File{"A.csv", []byte(accounts)}, File{"T.csv", []byte(transactions)})
+	return readFiles(rules, "alice", banks, File{"A.csv", []byte(accounts)}, File{"T.csv", []byte(transactions)})
 }
 
 func TestSavedFormsGiveTheSameLedger(t *testing.T) {
@@ -103,7 +103,7 @@ func TestReadLabels(t *testing.T) {
 	const text = "Cases\nID;Label\nIBAN " + iban + ";WAHR\nb;FALSCH\nc;false positive\nd;pending\ne;smurfing\nf;Reported\n"
 	for reconcile, id := range map[bool]string{false: spacedIBAN, true: iban} {
 		l, _ := readAs(reconcile, "id,risk_score\n"+spacedIBAN+",0\n", goodHeader)
-		got, err := l.ReadLabels(File{"L.csv", []byte(text)})
+		got, err := readLabels(l, File{"L.csv", []byte(text)})
 		if err != nil || !maps.Equal(got.ByID, map[string]string{id: "WAHR", "e": "smurfing", "f": Reported}) ||
 			len(got.Warnings) != 2 || !strings.Contains(got.Warnings[1].Detail, "smurfing") {
 			t.Errorf("%+v, %v", got, err)

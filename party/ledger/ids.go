@@ -25,8 +25,8 @@ func fractionOf(text string) string {
 }
 
 // isSpreadsheetRounded reports whether id is in spreadsheet scientific notation, such as
-// 1.23457E+15. [Read] rejects such ids, but accepts the other forms that [IsRounded] detects, so
-// that previously stored data remains readable.
+// 1.23457E+15. [Files.Read] rejects such ids, but accepts the other forms that [IsRounded] detects,
+// so that previously stored data remains readable.
 func isSpreadsheetRounded(id string) bool {
 	mantissa, exponent, _ := strings.Cut(id, "E+")
 	return consistsOf(exponent, digits) && consistsOf(mantissa, digits+".,")

@@ -36,7 +36,7 @@ func TestIDsWrittenAsNumbers(t *testing.T) {
 		if err != nil || l.Len() != 2 || !l.hasAccount(id) {
 			t.Fatalf("%s: %+v, %v", id, l, err)
 		}
-		labels, err := l.ReadLabels(File{"L.csv", []byte("id,label\n" + cell + ",0\n")})
+		labels, err := readLabels(l, File{"L.csv", []byte("id,label\n" + cell + ",0\n")})
 		var places, want []string
 		for _, w := range append(l.SessionWarnings(""), labels.Warnings...).Texts() {
 			if place, text, _ := strings.Cut(w, ": "); strings.Contains(text, cause) && !strings.Contains(text, id) {

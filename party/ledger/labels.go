@@ -23,8 +23,8 @@ const Open = "open"
 
 // ParseLabels parses a file with the columns id and label, such as a list of known launderers, and
 // returns the labels by account id. It omits accounts with a negative or undecided label, such as
-// 0, FALSCH, cleared or pending, and includes all others. Use [Ledger.ReadLabels] to learn how each
-// label was interpreted.
+// 0, FALSCH, cleared or pending, and includes all others. Unlike [Journal.Labels], it does not
+// replace synonyms such as SAR with [Reported].
 func ParseLabels(f File) (map[string]string, error) {
 	j := ReadJournal(f, JournalFormat{})
 	return j.buildLabels(new(Ledger), func(id string) string { return id }, nil).asWritten().ByID, j.Err()
@@ -75,20 +75,6 @@ type Outcome struct {
 // Month returns the month of the investigated payments, such as 2026-11, or "" if it is unknown.
 func (o Outcome) Month() string { return month(o.Date / 100).name() }
 
-// ReadLabels is like [ParseLabels], but spells each IBAN as the ledger does and also returns
-// diagnostics. Unlike [Journal.Labels], neither function replaces synonyms such as SAR with
-// [Reported].
-func (l *Ledger) ReadLabels(f File) (Labels, error) {
-	j := ReadJournal(f, JournalFormat{})
-	for _, word := range slices.Sorted(maps.Keys(j.words[Reported])) {
-		if tabular.Fold(word) != Reported { // keep the summary consistent with ByID
-			j.count(positive, word, j.words[Reported][word])
-			delete(j.words[Reported], word)
-		}
-	}
-	return j.Labels(l).asWritten(), j.Err()
-}
-
 func (labels Labels) asWritten() Labels {
 	for _, id := range slices.Sorted(maps.Keys(labels.ByID)) {
 		if word := labels.Words[id]; tabular.Fold(word) != Reported {
@@ -96,13 +82,6 @@ func (labels Labels) asWritten() Labels {
 		}
 	}
 	return labels
-}
-
-// ReadLabelDates returns the optional date column of a labels file, keyed by account id. A month
-// such as 2026-11 is read as its 15th day.
-func (l *Ledger) ReadLabelDates(f File) (map[string]Date, error) {
-	j := ReadJournal(f, JournalFormat{})
-	return j.Labels(l).Dates, cmp.Or(j.Err(), j.DateErr())
 }
 
 // Labels derives each account's label from the journal's events, using l's spelling of the ids.

@@ -42,7 +42,7 @@ func TestCurve(t *testing.T) {
 	}
 }
 
-func TestReadLabelDates(t *testing.T) {
+func TestLabelDates(t *testing.T) {
 	const iban = "NL91ABNA0417164300"
 	l := &Ledger{Accounts: []Account{{ID: iban}, {ID: "a"}}}
 	for file, want := range map[string]map[string]Date{
@@ -52,36 +52,32 @@ func TestReadLabelDates(t *testing.T) {
 		"id;label;Date\r\na;reported;2026-11-03T10:00:00Z\r\n": {"a": 20261103},
 		"id,label,date\nnl91 abna 0417 1643 00,x,2026-11-03\n": {iban: 20261103},
 	} {
-		if got, err := l.ReadLabelDates(File{"L.csv", []byte(file)}); err != nil || !maps.Equal(got, want) {
-			t.Errorf("%q: %v, %v; want %v", file, got, err, want)
+		if got, err := readLabels(l, File{"L.csv", []byte(file)}); err != nil || !maps.Equal(got.Dates, want) {
+			t.Errorf("%q: %v, %v; want %v", file, got.Dates, err, want)
 		}
 	}
 	for _, date := range []string{"03.11.2026", "11/03/2026", "2026-02-29", "2026-13", "2026-00", "2026", "46000"} {
 		file := "id,label,date\na,reported,2026-11\nb,reported," + date + "\n"
-		_, err := l.ReadLabelDates(File{"L.csv", []byte(file)})
+		_, err := readLabels(l, File{"L.csv", []byte(file)})
 		if err == nil || !strings.HasPrefix(err.Error(), "L.csv:3: column date: ") {
 			t.Errorf("%s: %v", date, err)
 		}
 	}
 }
 
-// Released APIs must preserve spellings, because callers compare the labels with their own strings
-// and the ids with protocol 4 ids.
-func TestReleasedReadersKeepSpellings(t *testing.T) {
+// Callers compare the labels with their own strings, and the ids with protocol 4 ids.
+func TestParseLabelsKeepsSpellings(t *testing.T) {
 	file := File{"L.csv", []byte("id,label\nNL91 ABNA 0417 1643 00,mule\na,SAR\nb,REPORTED\n")}
 	want := map[string]string{"NL91 ABNA 0417 1643 00": "mule", "a": "SAR", "b": Reported}
 	if got, err := ParseLabels(file); err != nil || !maps.Equal(got, want) {
 		t.Error(got, err)
 	}
-	if got, err := new(Ledger).ReadLabels(file); err != nil || got.ByID["a"] != "SAR" || got.Outcomes["a"] != Reported {
-		t.Error(got, err)
-	}
 }
 
 func TestSummaryDescribesByID(t *testing.T) {
-	labels, _ := new(Ledger).ReadLabels(File{"L.csv", []byte("id,label\na,SAR\nb,reported\n")})
+	labels, _ := readLabels(new(Ledger), File{"L.csv", []byte("id,label\na,SAR\nb,reported\n")})
 	counted, others, _ := strings.Cut(labels.Summary, ";")
-	if labels.ByID["a"] != "SAR" || !strings.Contains(counted, "SAR") || strings.Contains(others, "SAR") {
+	if labels.ByID["a"] != Reported || strings.Contains(counted, "SAR") || !strings.Contains(others, "SAR") {
 		t.Errorf("%+v", labels)
 	}
 }

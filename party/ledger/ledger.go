@@ -32,7 +32,7 @@
 // transactions are omitted with a warning. A destination account at this bank without a score is an
 // error.
 //
-// Errors have the form "NAME:LINE: column X: what to do". If several rows are invalid, [Read]
+// Errors have the form "NAME:LINE: column X: what to do". If several rows are invalid, [Files.Read]
 // returns [Problems], which holds the first few errors and the total count. Errors quote at most 40
 // characters of a value, since they end up on terminals and in logs.
 //
@@ -121,16 +121,16 @@ type Edge struct {
 	Period              int
 	Source, Destination Endpoint
 	Amount              fixed.Amount
-	// LeftOut marks an edge as excluded from scoring. [Read] sets it if [Rules.MinAmount] excludes
-	// the edge or [Rules.LeaveOut] excludes all of its transactions. Without [Rules.Reconcile], one
-	// excluded transaction is enough.
+	// LeftOut marks an edge as excluded from scoring. [Files.Read] sets it if [Rules.MinAmount]
+	// excludes the edge or [Rules.LeaveOut] excludes all of its transactions. Without
+	// [Rules.Reconcile], one excluded transaction is enough.
 	LeftOut bool
 }
 
 // FromOutside reports whether the money came from non-member banks.
 func (e Edge) FromOutside() bool { return e.Source == Endpoint{} }
 
-// Ledger is one bank's input to a propagation, as returned by [Read].
+// Ledger is one bank's input to a propagation, as returned by [Files.Read].
 type Ledger struct {
 	Bank     string
 	Rules    Rules     // rules applied when reading; not part of the digest

@@ -32,7 +32,8 @@ func TestDigestChangesWithEveryPartOfTheContent(t *testing.T) {
 	add("another bank's account of another name", mustRead(t, goodAccounts, goodHeader+"a,bob,a2,alice,5,0\n"))
 	add("yet another bank", mustRead(t, goodAccounts, goodHeader+"a1,charlie,a2,alice,5,0\n"))
 	add("twice", mustRead(t, goodAccounts, goodHeader+edge+"a1,alice,a2,alice,5,1\n"))
-	other, err := Read(Rules{}, "bob", banks, File{"A.csv", []byte("id,risk_score\n")}, File{"T.csv", []byte(goodHeader)})
+	other, err := readFiles(Rules{}, "bob", banks, File{"A.csv", []byte("id,risk_score\n")},
+		File{"T.csv", []byte(goodHeader)})
 	if err != nil {
 		t.Fatal(err)
 	}

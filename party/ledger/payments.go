@@ -10,7 +10,7 @@ import (
 )
 
 // paymentColumns returns the names of the extra columns that are read for [Payments]. An invalid
-// value in them does not make [Read] fail.
+// value in them does not make [Files.Read] fail.
 func paymentColumns() []string { return []string{"day", "count", "date"} }
 
 // Upper limits on the day and count columns, and on the number of distinct kinds.

@@ -132,7 +132,7 @@ func TestOutcomes(t *testing.T) {
 		"Cleared": Cleared, "false positive": Cleared, "no further action": Cleared,
 		"0": "", "no": "", "FALSE": "", "normal": "", "legit": "", "": "", "pending": "", "not cleared": "", "launderer": "",
 	} {
-		labels, err := new(Ledger).ReadLabels(File{"labels.csv", []byte("id,label\nx," + label + "\n")})
+		labels, err := readLabels(new(Ledger), File{"labels.csv", []byte("id,label\nx," + label + "\n")})
 		if err != nil || labels.Outcomes["x"] != want {
 			t.Errorf("%q: %q, %v", label, labels.Outcomes["x"], err)
 		}
@@ -146,7 +146,8 @@ func TestRescore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rescored, err := before.Ledger.Rescore(files.Accounts, []float64{1, 0.0125})
+	scores := []float64{1, 0.0125}
+	rescored, err := before.Ledger.RescoreSent(files.Accounts, scores, scores)
 	files.Accounts = File{"A.csv", rescored}
 	const want = "Name,ID,Risk Score,own_funds\n\"Jo, Ltd\",z,0.0125,\"1.000,50\"\n'=1+1,nl91 abna 0417 1643 00,1,\n"
 	if string(rescored) != want || err != nil {
@@ -158,7 +159,8 @@ func TestRescore(t *testing.T) {
 		after.List[0].Amount != 1000.5 {
 		t.Errorf("%+v, %v", after, err)
 	}
-	if _, err := before.Ledger.Rescore(File{"other.csv", []byte("id,risk_score\nq,0\n")}, []float64{0, 0}); err == nil {
+	other := File{"other.csv", []byte("id,risk_score\nq,0\n")}
+	if _, err := before.Ledger.RescoreSent(other, scores, scores); err == nil {
 		t.Error("another file is accepted")
 	}
 }

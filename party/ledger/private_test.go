@@ -58,7 +58,8 @@ func TestRescoreSent(t *testing.T) {
 			t.Errorf("%s%v", got, err)
 		}
 	}
-	got, err := mustRead(t, want, goodHeader).Rescore(File{"A.csv", []byte(want)}, []float64{0.1, 0.2})
+	lower := []float64{0.1, 0.2}
+	got, err := mustRead(t, want, goodHeader).RescoreSent(File{"A.csv", []byte(want)}, lower, lower)
 	accounts := mustRead(t, string(got), goodHeader).Accounts
 	if err != nil || !slices.Equal(accounts, []Account{{ID: "a1", Score: 0.1}, {ID: "a2", Score: 0.2}}) {
 		t.Errorf("%s%v", got, err)

@@ -28,12 +28,6 @@ func accountColumns() []string { return []string{"id", "risk_score", "private_sc
 // memory proportional to the accounts and edges, plus a temporary 32 bytes per row. With
 // [Rules.Reconcile], each file is parsed once. Otherwise Read tries strict CSV first, and starts
 // again with a lenient parser if that fails.
-func Read(rules Rules, bank string, banks []string, accounts, transactions File) (*Ledger, error) {
-	return Files{Accounts: accounts, Transactions: transactions}.Read(rules, bank, banks)
-}
-
-// Read is like the function [Read], but also reads f.Margin if it is non-nil and rules.Reconcile is
-// set.
 func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	return f.read(rules, bank, banks, firstBatch)
 }

@@ -19,7 +19,7 @@ var (
 )
 
 func read(accounts, transactions string) (*Ledger, error) {
-	return Read(Rules{}, "alice", banks, File{"A.csv", []byte(accounts)}, File{"T.csv", []byte(transactions)})
+	return readFiles(Rules{}, "alice", banks, File{"A.csv", []byte(accounts)}, File{"T.csv", []byte(transactions)})
 }
 
 func mustRead(t interface{ Fatalf(string, ...any) }, accounts, transactions string) *Ledger {
@@ -278,7 +278,8 @@ func TestErrorsInTransactions(t *testing.T) {
 // readWithRules reads a fixture with own funds, outside banks and several payment kinds under
 // rules.
 func readWithRules(t *testing.T, rules Rules) *Ledger {
-	l, err := Read(rules, "alice", banks, File{"A.csv", []byte("id,risk_score,own_funds\na1,0.1,500.00\na2,0.9,0.00\na3,0,\n")},
+	l, err := readFiles(rules, "alice", banks,
+		File{"A.csv", []byte("id,risk_score,own_funds\na1,0.1,500.00\na2,0.9,0.00\na3,0,\n")},
 		File{"T.csv", []byte(strings.TrimSpace(goodHeader) + ",kind\n" +
 			",,a2,alice,70,1,\n" + // own funds in period 1
 			"a1,alice,a2,alice,10,0,wages\n" +
@@ -325,7 +326,8 @@ func TestRules(t *testing.T) {
 // duplicates.
 func TestOutsidePayersAreNotDuplicates(t *testing.T) {
 	rows := goodHeader + "x,dave,a1,alice,10,0\ny,dave,a1,alice,10,0\nb1,bob,a1,alice,10,0\nb1,bob,a1,alice,10,0\n"
-	l, err := Read(DefaultRules(), "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(rows)})
+	l, err := readFiles(Rules{OwnFunds: true, Outside: true}, "alice", banks, File{"A.csv", []byte(goodAccounts)},
+		File{"T.csv", []byte(rows)})
 	if err != nil || l.Counts.Repeated != 1 {
 		t.Errorf("%+v, %v", l, err)
 	}
@@ -345,7 +347,8 @@ func TestOneCurrency(t *testing.T) {
 }
 
 func TestLeaveOutWarnsWithoutKindColumn(t *testing.T) {
-	l, err := Read(Rules{LeaveOut: []string{"rent", "wages"}}, "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(goodHeader)})
+	l, err := readFiles(Rules{LeaveOut: []string{"rent", "wages"}}, "alice", banks, File{"A.csv", []byte(goodAccounts)},
+		File{"T.csv", []byte(goodHeader)})
 	const want = "T.csv: no kind column: only the other banks' data can identify the transactions that the session excludes (rent, wages)"
 	if err != nil || !slices.Equal(l.Warnings, []string{want}) {
 		t.Errorf("%v, %v", l, err)
@@ -360,7 +363,8 @@ func TestLeaveOutWarnsIfNoKindMatches(t *testing.T) {
 		"wages": nil,
 		"wage":  {"T.csv: no transaction is of a kind that the session excludes (wage): does this file use other names?"},
 	} {
-		l, err := Read(Rules{LeaveOut: []string{kind}}, "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(text)})
+		l, err := readFiles(Rules{LeaveOut: []string{kind}}, "alice", banks, File{"A.csv", []byte(goodAccounts)},
+			File{"T.csv", []byte(text)})
 		if err != nil || !slices.Equal(l.Warnings, want) {
 			t.Errorf("%s: %v, %v", kind, l, err)
 		}
@@ -372,7 +376,8 @@ func periodError(found string) string {
 }
 
 func TestABankOutsideTheRosterIsRefused(t *testing.T) {
-	_, err := Read(Rules{}, "mallory", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(goodHeader)})
+	_, err := readFiles(Rules{}, "mallory", banks, File{"A.csv", []byte(goodAccounts)},
+		File{"T.csv", []byte(goodHeader)})
 	if want := `bank "mallory" is not among the participants: alice, bob, charlie`; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -395,10 +400,12 @@ func TestProblems(t *testing.T) {
 
 func TestBanks(t *testing.T) {
 	text := "bank_source,x,bank_destination\nb,1,c\n,2,a\nb,3,\xc3\xa9\n1\n"
-	if banks, err := Banks("C", File{Data: []byte(text)}); err != nil || !slices.Equal(banks, []string{"C", "a", "b", "é"}) {
+	if banks, err := (Files{Transactions: File{Data: []byte(text)}}).Banks("C"); err != nil ||
+		!slices.Equal(banks, []string{"C", "a", "b", "é"}) {
 		t.Errorf("%q, %v", banks, err)
 	}
-	if _, err := Banks("a", File{Name: "t", Data: []byte("bank_source\n")}); err == nil || !strings.Contains(err.Error(), "column bank_destination is missing") {
+	_, err := Files{Transactions: File{Name: "t", Data: []byte("bank_source\n")}}.Banks("a")
+	if err == nil || !strings.Contains(err.Error(), "column bank_destination is missing") {
 		t.Errorf("%v", err)
 	}
 }
@@ -461,7 +468,7 @@ func BenchmarkRead(b *testing.B) {
 	}
 	a, t := File{"A.csv", []byte(accounts.String())}, File{"T.csv", []byte(transactions.String())}
 	for b.Loop() {
-		if _, err := Read(Rules{}, "alice", banks, a, t); err != nil {
+		if _, err := readFiles(Rules{}, "alice", banks, a, t); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -470,7 +477,8 @@ func BenchmarkRead(b *testing.B) {
 // An account's outside income forms a single edge. Excluding wages must remove just those payments,
 // not the whole edge.
 func TestWagesFromOutsideDoNotHideOtherIncome(t *testing.T) {
-	l, err := Read(Rules{LeaveOut: []string{"wages"}, Outside: true}, "alice", banks, File{"A.csv", []byte("id,risk_score\na1,0.1\n")},
+	l, err := readFiles(Rules{LeaveOut: []string{"wages"}, Outside: true}, "alice", banks,
+		File{"A.csv", []byte("id,risk_score\na1,0.1\n")},
 		File{"T.csv", []byte("id_source,bank_source,id_destination,bank_destination,amount,kind\n" +
 			"x,dave,a1,alice,2000,wages\n" + "y,dave,a1,alice,30,gift\n")})
 	want := []Edge{{Destination: Endpoint{"alice", "a1"}, Amount: money(t, "30")}}
@@ -483,8 +491,9 @@ func TestWagesFromOutsideDoNotHideOtherIncome(t *testing.T) {
 // exclude its cash deposits.
 func TestOwnFundsThatAreLeftOut(t *testing.T) {
 	rules := Rules{OwnFunds: true, LeaveOut: []string{"wages"}}
-	l, err := Read(rules, "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(strings.TrimSpace(goodHeader) + ",kind\n" +
-		",,a1,alice,5,0,cash\na1,alice,a1,alice,7,0,wages\n,,a2,alice,9,0,wages\n")})
+	l, err := readFiles(rules, "alice", banks, File{"A.csv", []byte(goodAccounts)},
+		File{"T.csv", []byte(strings.TrimSpace(goodHeader) + ",kind\n" +
+			",,a1,alice,5,0,cash\na1,alice,a1,alice,7,0,wages\n,,a2,alice,9,0,wages\n")})
 	if err != nil {
 		t.Fatal(err)
 	}

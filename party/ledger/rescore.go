@@ -9,15 +9,10 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Rescore returns a copy of the ledger's accounts file with the risk_score column replaced by
-// scores, which is indexed like Accounts. The result is plain CSV with the same columns and ids.
-// Title, total and placeholder rows are omitted, and private_score is cleared.
-func (l *Ledger) Rescore(accounts Input, scores []float64) ([]byte, error) {
-	return l.RescoreSent(accounts, scores, scores)
-}
-
-// RescoreSent is like [Ledger.Rescore], but writes sent[i] to the risk_score column. If scores[i]
-// is higher, it goes in the private_score column, which is added if necessary.
+// RescoreSent returns a copy of the ledger's accounts file with the risk_score column replaced by
+// sent, which is indexed like Accounts. If scores[i] is higher than sent[i], it goes in the
+// private_score column, which is added if necessary and otherwise cleared. The result is plain CSV
+// with the same columns and ids. Title, total and placeholder rows are omitted.
 func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, error) {
 	if len(scores) != len(l.Accounts) || len(sent) != len(scores) {
 		return nil, fmt.Errorf("%d scores for %d accounts", min(len(scores), len(sent)), len(l.Accounts))

@@ -53,17 +53,6 @@ func newRows(text io.Reader, comma rune) *Rows {
 	return &Rows{Reader: r}
 }
 
-// Rows returns a reader for the file.
-func (f File) Rows() *Rows {
-	return NewRows(textOf(f), 0)
-}
-
-// Header reads the first row and returns a copy that remains valid after later reads. See [Column].
-func (r *Rows) Header() ([]string, error) {
-	row, err := r.Read()
-	return slices.Clone(row), err
-}
-
 // Column returns the index of name in header, ignoring case, or -1 if it is absent.
 func Column(header []string, name string) int {
 	return slices.IndexFunc(header, func(other string) bool { return strings.EqualFold(name, other) })

@@ -68,9 +68,6 @@ func (r Rules) WithHubLimit(limit uint32) Rules {
 	return r
 }
 
-// DefaultRules returns the default rules of protocol 4. Protocol 5 also sets Reconcile.
-func DefaultRules() Rules { return Rules{OwnFunds: true, Outside: true} }
-
 // Equal reports whether r and o agree on the fields that all members must share.
 func (r Rules) Equal(o Rules) bool {
 	return r.OwnFunds == o.OwnFunds && r.Outside == o.Outside && r.Reconcile == o.Reconcile &&

@@ -22,18 +22,12 @@ type hop struct {
 	from, to uint32
 }
 
-// Sources returns the foreign accounts that l's scores depend on, considering only the given edges.
-// [Sources.Payers] counts at most limit payers per account. With [Rules.Neighbourhood], scores flow
-// both ways, so it also counts payees.
-func (l *Ledger) Sources(edges iter.Seq[Edge], limit int) *Sources {
-	c := (&Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts, Edges: slices.Collect(edges)}).Compact()
-	return c.MatchedSources(c.Unmatched(), limit)
-}
-
-// MatchedSources is like [Ledger.Sources], but uses the edges that still carry scores after the
-// matching m. A payer counts towards min_sources only if both banks list the same amount. Otherwise
-// a bank could isolate one payer's score by editing its own amounts to make the other payers
-// negligible.
+// MatchedSources returns the foreign accounts that l's scores depend on, considering the edges that
+// still carry scores after the matching m. [Sources.Payers] counts at most limit payers per
+// account. With [Rules.Neighbourhood], scores flow both ways, so it also counts payees.
+//
+// A payer counts towards min_sources only if both banks list the same amount. Otherwise a bank
+// could isolate one payer's score by editing its own amounts to make the other payers negligible.
 func (l *Ledger) MatchedSources(m Matching, limit int) *Sources {
 	l = l.Compact()
 	s := newSources(len(l.Accounts), l.hops(m, false), limit)

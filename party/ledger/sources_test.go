@@ -12,7 +12,7 @@ func TestSources(t *testing.T) {
 	l := mustRead(t, "id,risk_score\na,0\nb,0\nc,0\nd,0\ne,0\n", goodHeader+
 		"x,bob,a,alice,5,0\nx,bob,a,alice,5,1\nx,bob,b,alice,5,0\ny,bob,b,alice,5,0\n"+
 		"b,alice,c,alice,5,1\na,alice,d,alice,5,1\na,alice,e,alice,5,0\n")
-	s := l.Sources(slices.Values(l.Edges), 3)
+	s := l.MatchedSources(l.Compact().Unmatched(), 3)
 	var payers []int
 	for account := range l.Accounts {
 		payers = append(payers, s.Payers(account))

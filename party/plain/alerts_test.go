@@ -9,6 +9,7 @@ import (
 
 	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/plain"
 )
 
@@ -36,7 +37,8 @@ func randomBanks(t *testing.T, neighbourhood bool, scores func(drawn, whole floa
 	}
 	var ledgers []*ledger.Ledger
 	for i, bank := range banks {
-		l, err := ledger.Read(ledger.Rules{Reconcile: true, Neighbourhood: neighbourhood, OwnFunds: true}, bank, banks,
+		l, err := ledgertest.Read(ledger.Rules{Reconcile: true, Neighbourhood: neighbourhood, OwnFunds: true}, bank,
+			banks,
 			ledger.File{Data: []byte("id,risk_score,private_score\n" + accounts[i])},
 			ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n" + rows[i])})
 		if err != nil {

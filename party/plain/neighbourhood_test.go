@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/plain"
 )
 
@@ -68,7 +69,8 @@ func TestNeighbourhoodFollowsItsFormula(t *testing.T) {
 		}
 		var ledgers []*ledger.Ledger
 		for i, bank := range banks {
-			l, err := ledger.Read(ledger.Rules{Reconcile: true, Neighbourhood: true, OwnFunds: true, Outside: true}, bank, banks,
+			l, err := ledgertest.Read(ledger.Rules{Reconcile: true, Neighbourhood: true, OwnFunds: true, Outside: true},
+				bank, banks,
 				ledger.File{Data: []byte("id,risk_score,own_funds\n" + accounts[i])},
 				ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n" + rows[i])})
 			if err != nil {

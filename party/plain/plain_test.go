@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 // pool builds the account and transaction CSV files of several test banks.
@@ -47,7 +48,7 @@ func (p *pool) list(bank, from, to, amount string, period int) {
 func (p *pool) ledgers(t interface{ Fatalf(string, ...any) }) []*ledger.Ledger {
 	var ledgers []*ledger.Ledger
 	for _, bank := range p.banks {
-		l, err := ledger.Read(ledger.Rules{}, bank, p.banks,
+		l, err := ledgertest.Read(ledger.Rules{}, bank, p.banks,
 			ledger.File{Name: bank + "/accounts.csv", Data: []byte("id,risk_score\n" + p.accounts[bank])},
 			ledger.File{Name: bank + "/transactions.csv",
 				Data: []byte("id_source,bank_source,id_destination,bank_destination,amount,period\n" + p.transactions[bank])})

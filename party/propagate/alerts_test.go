@@ -13,6 +13,7 @@ import (
 	"riskprop/crypto/fixed"
 	"riskprop/party"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
@@ -143,7 +144,7 @@ func randomLedgers(t *testing.T, banks, accounts int, neighbourhood bool) []*led
 	rules := ledger.Rules{Reconcile: true, Neighbourhood: neighbourhood, OwnFunds: !neighbourhood}
 	var ledgers []*ledger.Ledger
 	for i, name := range names {
-		l, err := ledger.Read(rules, name, names,
+		l, err := ledgertest.Read(rules, name, names,
 			ledger.File{Data: []byte("id,risk_score,private_score\n" + scores[i])},
 			ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n" + rows[i])})
 		if err != nil {

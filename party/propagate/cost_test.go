@@ -9,6 +9,7 @@ import (
 	"riskprop/crypto/fixed"
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/schema"
 )
@@ -30,7 +31,8 @@ func generatedLedgers(b *testing.B, rules ledger.Rules, banks, accounts int) ([]
 	}
 	var ledgers []*ledger.Ledger
 	for _, f := range folders {
-		l, err := ledger.Read(rules, f.Bank, names, ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
+		l, err := ledgertest.Read(rules, f.Bank, names, ledger.File{Data: f.Accounts},
+			ledger.File{Data: f.Transactions})
 		if err != nil {
 			b.Fatal(err)
 		}

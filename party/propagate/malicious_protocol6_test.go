@@ -16,6 +16,7 @@ import (
 	"riskprop/crypto/paillier"
 	"riskprop/party"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
@@ -425,7 +426,7 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 		rows := "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n" + paymentFromBob("a", "5000")
 		ledgers := readBooks(t, neighbourhood(0), [3]books{1: {"x,1\n", paymentFromBob("a", "5000"), ""}})
 		var err error
-		ledgers[0], err = ledger.Read(neighbourhood(0), "alice", threeBanks(),
+		ledgers[0], err = ledgertest.Read(neighbourhood(0), "alice", threeBanks(),
 			ledger.File{Data: []byte("id,risk_score,private_score\nb,0.5,\na,0.1," + private + "\n")},
 			ledger.File{Data: []byte(rows)})
 		if err != nil {
@@ -463,7 +464,7 @@ func TestFlagsCountHiddenReports(t *testing.T) {
 		}
 		ledgers := readBooks(t, neighbourhood(0), [3]books{})
 		var err error
-		ledgers[0], err = ledger.Read(neighbourhood(0), "alice", threeBanks(), ledger.File{Data: []byte(accounts)},
+		ledgers[0], err = ledgertest.Read(neighbourhood(0), "alice", threeBanks(), ledger.File{Data: []byte(accounts)},
 			ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n")})
 		if err != nil {
 			t.Fatal(err)

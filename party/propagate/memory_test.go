@@ -8,6 +8,7 @@ import (
 
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
 )
@@ -22,7 +23,7 @@ func network(b *testing.B, names []string, accounts int) []*ledger.Ledger {
 	}
 	var ledgers []*ledger.Ledger
 	for _, f := range folders {
-		l, err := ledger.Read(ledger.Rules{}, f.Bank, names, ledger.File{Name: "accounts.csv", Data: f.Accounts},
+		l, err := ledgertest.Read(ledger.Rules{}, f.Bank, names, ledger.File{Name: "accounts.csv", Data: f.Accounts},
 			ledger.File{Name: "transactions.csv", Data: f.Transactions})
 		if err != nil {
 			b.Fatal(err)

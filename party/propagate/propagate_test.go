@@ -14,6 +14,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
@@ -156,7 +157,7 @@ func compareFolders(t *testing.T, folders []exampledata.Folder, periods int, del
 	}
 	var ledgers []*ledger.Ledger
 	for _, f := range folders {
-		l, err := ledger.Read(ledger.Rules{}, f.Bank, names, ledger.File{Name: "accounts.csv", Data: f.Accounts},
+		l, err := ledgertest.Read(ledger.Rules{}, f.Bank, names, ledger.File{Name: "accounts.csv", Data: f.Accounts},
 			ledger.File{Name: "transactions.csv", Data: f.Transactions})
 		if err != nil {
 			t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
@@ -53,7 +54,7 @@ func readWith(t tb, rules ledger.Rules, extraColumns string, banks map[string]ba
 	t.Helper()
 	var ledgers []*ledger.Ledger
 	for _, name := range names {
-		l, err := ledger.Read(rules, name, names,
+		l, err := ledgertest.Read(rules, name, names,
 			ledger.File{Name: name + "/accounts.csv", Data: []byte("id,risk_score\n" + banks[name].accounts)},
 			ledger.File{Name: name + "/transactions.csv",
 				Data: []byte("id_source,bank_source,id_destination,bank_destination,amount,period" + extraColumns + "\n" + banks[name].transactions)})

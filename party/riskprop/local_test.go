@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"riskprop/bus/disk"
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
@@ -34,7 +35,7 @@ func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
 				}
 			}
 			dir := t.TempDir()
-			check(result.Write(dir))
+			check(disk.Output{Dir: dir, Private: true}.Write(result.Files("")...))
 			again := must(analysis.Read("../../exampledata/"+bank, dir))
 			roster := again.Run.Parameters["roster"]
 			if len(again.Accounts) != len(expected) || (roster == "") != plaintext {
@@ -264,7 +265,7 @@ func TestLocalWarnsOfIsolatedBank(t *testing.T) {
 	}
 	for name, result := range outcome.Results {
 		dir := t.TempDir()
-		check(result.Write(dir))
+		check(disk.Output{Dir: dir, Private: true}.Write(result.Files("")...))
 		report := string(must(os.ReadFile(filepath.Join(dir, store.ReportFile))))
 		if got := strings.Contains(report, `id="isolated"`); got != (name == "alice") {
 			t.Errorf("the report of %s has a warning: %v", name, got)

@@ -10,6 +10,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
@@ -102,7 +103,7 @@ func propagationFixture(m schema.PropagateManifest, roster *schema.Roster, key *
 		rows := fmt.Sprintf("id_source,bank_source,id_destination,bank_destination,amount\n"+
 			"b,%s,a,%s,5\nb,%[2]s,a,%s,5\n", names[(member+n-1)%n], names[member], names[(member+1)%n])
 		c := propagate.Config{Manifest: m, Roster: roster, KeyID: m.Key}
-		c.Ledger = must(ledger.Read(propagate.Rules(m), names[member], names,
+		c.Ledger = must(ledgertest.Read(propagate.Rules(m), names[member], names,
 			ledger.File{Data: []byte("id,risk_score\na,0.9\nb,0.7\nc,0.1\n")}, ledger.File{Data: []byte(rows)}))
 		if key != nil {
 			done := key.results[member].(*keygen.Done)

@@ -9,6 +9,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -66,7 +67,7 @@ func (s *Sessions) BeginAttempt(terms config.Terms, attempt int) {
 	must(s.T, err)
 	s.readers = nil
 	for i, identity := range s.ids {
-		l, err := ledger.Read(propagate.Rules(manifest), s.name(i), roster.Names(),
+		l, err := ledgertest.Read(propagate.Rules(manifest), s.name(i), roster.Names(),
 			ledger.File{Name: "accounts", Data: []byte(MonthAccounts)},
 			ledger.File{Name: "transactions", Data: []byte(MonthTransactions)})
 		must(s.T, err)

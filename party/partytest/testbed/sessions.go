@@ -10,6 +10,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -116,7 +117,7 @@ func (s *Sessions) BeginRun() {
 		if err != nil {
 			return nil, [32]byte{}, err
 		}
-		l, err := ledger.Read(propagate.Rules(manifest), name, s.Consortium.Roster().Names(),
+		l, err := ledgertest.Read(propagate.Rules(manifest), name, s.Consortium.Roster().Names(),
 			ledger.File{Name: "accounts", Data: []byte("id,risk_score\nx,0.5\n")},
 			ledger.File{Name: "transactions", Data: []byte(transactions)})
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/node"
 	"riskprop/party/node/internal/nodetest"
 	"riskprop/party/partytest"
@@ -102,7 +103,8 @@ func BenchmarkPropagate(b *testing.B) {
 			}
 			var ledgers []*ledger.Ledger
 			for _, f := range folders {
-				l, err := ledger.Read(ledger.Rules{}, f.Bank, roster.Names(), ledger.File{Name: "accounts.csv", Data: f.Accounts},
+				l, err := ledgertest.Read(ledger.Rules{}, f.Bank, roster.Names(),
+					ledger.File{Name: "accounts.csv", Data: f.Accounts},
 					ledger.File{Name: "transactions.csv", Data: f.Transactions})
 				if err != nil {
 					b.Fatal(err)

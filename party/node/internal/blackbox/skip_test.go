@@ -18,6 +18,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/node"
 	"riskprop/party/node/internal/nodetest"
 	"riskprop/party/partytest/long"
@@ -51,7 +52,7 @@ func newPropagation(t *testing.T, version uint8) *propagation {
 	p := &propagation{world: w, first: propagate.EncryptionRound(manifest)}
 	p.final = p.first + int(manifest.Periods)*manifest.Iterations()
 	for i, f := range folders {
-		l, err := ledger.Read(propagate.Rules(manifest), f.Bank, w.roster.Names(),
+		l, err := ledgertest.Read(propagate.Rules(manifest), f.Bank, w.roster.Names(),
 			ledger.File{Name: "accounts.csv", Data: f.Accounts}, ledger.File{Name: "transactions.csv", Data: f.Transactions})
 		if err != nil {
 			t.Fatal(err)

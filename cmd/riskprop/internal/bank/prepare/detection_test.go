@@ -21,6 +21,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 	"riskprop/party/store"
@@ -143,7 +144,7 @@ func TestDetectionWithRealBooks(t *testing.T) {
 		for i := range scenarios {
 			s, dir := &scenarios[i], fmt.Sprint("data", i)
 			prepareBooks(t, dir, s.book, labels, uint64(seed))
-			s.protocol4 += precision(t, dir, ledger.DefaultRules(), labels) / float64(seeds)
+			s.protocol4 += precision(t, dir, ledgertest.Rules(), labels) / float64(seeds)
 			s.protocol5 += precision(t, dir, config.Parameters{}.Rules(), labels) / float64(seeds)
 		}
 	}

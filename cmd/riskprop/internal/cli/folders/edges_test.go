@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	_ "riskprop/party/partytest/hermetic"
 )
 
@@ -23,7 +24,7 @@ func TestEdgesCountOnce(t *testing.T) {
 			distinct[edge] = true
 			text += edge + ",5\n"
 		}
-		l, err := ledger.Read(ledger.DefaultRules(), bank, banks,
+		l, err := ledgertest.Read(ledgertest.Rules(), bank, banks,
 			ledger.File{Data: []byte("id,risk_score\na0,0\na1,0\na2,0\n")}, ledger.File{Data: []byte(text)})
 		if err != nil {
 			t.Fatal(err)

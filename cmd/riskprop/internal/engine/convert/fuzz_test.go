@@ -11,7 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
-	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 // FuzzPrepare checks that prepare either writes files that a party can read, or fails with messages
@@ -48,7 +48,7 @@ func FuzzPrepare(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = input.Read(ledger.DefaultRules(), "a", []string{"a", "b"})
+		_, err = input.Read(ledgertest.Rules(), "a", []string{"a", "b"})
 		// prepare cannot know that "B" means the member b. The party rejects this spelling and
 		// explains the fix.
 		if err != nil && !strings.Contains(err.Error(), "is spelled b in the consortium") {

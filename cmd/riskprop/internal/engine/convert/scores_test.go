@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"riskprop/party/config"
-	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 )
 
 // pooledPayments has a cash deposit, the id 7 at two banks, and an account at a fourth, small bank.
@@ -57,7 +57,7 @@ func positiveScores(t *testing.T) map[string]float64 {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, err := files.Read(ledger.DefaultRules(), bank, banks)
+		l, err := files.Read(ledgertest.Rules(), bank, banks)
 		if err != nil || l.Counts.Unscored > 0 {
 			t.Fatalf("%s: %v, or an account has no score", bank, err)
 		}

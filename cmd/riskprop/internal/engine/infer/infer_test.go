@@ -14,6 +14,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/ledgertest"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/plain"
 	"riskprop/schema"
@@ -39,7 +40,7 @@ func read(t *testing.T, method string, scores map[string]float64, payments ...st
 				rows = fmt.Appendf(rows, "%s,%s,%s,%s,%s\n", p[0], names[p[0][0]], p[1], names[p[1][0]], p[2])
 			}
 		}
-		l, err := ledger.Read(config.Parameters{Method: method}.Rules(), bank, []string{"alice", "bob"},
+		l, err := ledgertest.Read(config.Parameters{Method: method}.Rules(), bank, []string{"alice", "bob"},
 			ledger.File{Data: accounts}, ledger.File{Data: rows})
 		if err != nil {
 			t.Fatal(err)
@@ -141,7 +142,8 @@ func TestViewAgreesWithPlain(t *testing.T) {
 	for _, method := range methods {
 		var ledgers []*ledger.Ledger
 		for _, f := range folders {
-			l, err := ledger.Read(config.Parameters{Method: method, MinAmount: fixed.Units(100_000)}.Rules(), f.Bank,
+			l, err := ledgertest.Read(config.Parameters{Method: method, MinAmount: fixed.Units(100_000)}.Rules(),
+				f.Bank,
 				exampledata.BankNames(3), ledger.File{Data: f.Accounts}, ledger.File{Data: f.Transactions})
 			if err != nil {
 				t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
@@ -54,7 +55,7 @@ func setUpBank(t *testing.T) (finish func(session, maxRuns string)) {
 		clitest.Check(t, err)
 		r.Run.Session, r.Run.Consortium = session, "fingerprint"
 		r.Run.Parameters = map[string]string{"covers": month, "max_runs": maxRuns}
-		clitest.Check(t, r.Write("scores/"+session))
+		clitest.Check(t, disk.Output{Dir: "scores/" + session, Private: true}.Write(r.Files("")...))
 	}
 }
 
