@@ -7,9 +7,7 @@ import (
 
 	"riskprop/party/audit/internal/heads"
 	"riskprop/party/audit/internal/register"
-	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/evidence"
 )
 
 // Register compares each month of an invitation with the sessions that took place. Its JSON format
@@ -50,76 +48,23 @@ func (r *Register) complete(built *register.Result) {
 	r.UncheckedUntil = built.UncheckedUntil
 	r.Deviations = append(r.Deviations, built.Deviations...)
 	r.Notes = append(r.Notes, built.Notes...)
-	r.Months = publishRows(built.Months)
+	r.Months = built.Months
 	r.Total = totalOf(r.Months)
-	r.Outside = publishEntries(built.Outside)
+	r.Outside = built.Outside
 }
 
-// row describes one month of the register. It is the public form of a [register.Row]. The exported
-// fields of row and entry are part of this package's API, because Register exposes them.
-type row struct {
-	Month      string         `json:"month"`
-	State      string         `json:"state"`
-	Log        string         `json:"log"`
-	Basis      string         `json:"basis"`
-	Members    []string       `json:"members"`
-	Absent     []string       `json:"absent,omitempty"`
-	Ready      []string       `json:"ready,omitempty"`
-	Runs       int            `json:"runs"`
-	MaxRuns    int            `json:"max_runs"`
-	Released   map[string]int `json:"released"`
-	AtMost     bool           `json:"at_most,omitempty"`
-	Incomplete bool           `json:"incomplete,omitempty"`
-	Deviations texts          `json:"deviations,omitempty"`
-	Sessions   []*entry       `json:"sessions"`
-
-	agreed config.Terms
-}
-
-func publishRows(rows []*register.Row) []*row {
-	published := make([]*row, len(rows))
-	for i, r := range rows {
-		published[i] = &row{Month: r.Month, State: r.State, Log: r.Log, Basis: r.Basis,
-			Members: r.Members, Absent: r.Absent, Ready: r.Ready,
-			Runs: r.Runs, MaxRuns: r.MaxRuns, Released: r.Released, AtMost: r.AtMost, Incomplete: r.Incomplete,
-			Deviations: texts(r.Deviations), Sessions: publishEntries(r.Sessions), agreed: r.Agreed}
-	}
-	return published
-}
+// A row describes one month of the register, and an entry one session.
+type (
+	row   = register.Row
+	entry = register.Entry
+)
 
 // isIncomplete reports whether the month may have released more scores than r.Released shows.
-func (r *row) isIncomplete() bool {
+func isIncomplete(r *row) bool {
 	return r.Incomplete || r.State == register.StateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
 		return e.Released == nil && e.Deviations != nil &&
 			(e.Status == heads.StatusLost || e.Status == heads.StatusUnverified)
 	})
-}
-
-// entry describes one session in the register. It is the public form of a [register.Entry].
-type entry struct {
-	evidence.Replay
-	Log         string    `json:"log,omitempty"`
-	Source      string    `json:"source,omitempty"`
-	RecordedBy  string    `json:"recorded_by,omitempty"`
-	ConfirmedBy []string  `json:"confirmed_by,omitempty"`
-	Began       time.Time `json:"began,omitzero"`
-	Members     []string  `json:"members,omitempty"`
-	Absent      []string  `json:"absent,omitempty"`
-	Terms       string    `json:"terms,omitempty"`
-	AtMost      bool      `json:"at_most,omitempty"`
-	Deviations  texts     `json:"deviations,omitempty"`
-	Notes       texts     `json:"notes,omitempty"`
-}
-
-func publishEntries(entries []*register.Entry) []*entry {
-	published := make([]*entry, len(entries))
-	for i, e := range entries {
-		published[i] = &entry{Replay: e.Replay, Log: e.Log, Source: e.Source,
-			RecordedBy: e.RecordedBy, ConfirmedBy: e.ConfirmedBy,
-			Began: e.Began, Members: e.Members, Absent: e.Absent, Terms: e.Terms, AtMost: e.AtMost,
-			Deviations: texts(e.Deviations), Notes: texts(e.Notes)}
-	}
-	return published
 }
 
 // total holds the number of scores released to each bank over all months of the register.
@@ -133,7 +78,7 @@ func totalOf(months []*row) total {
 	t := total{Released: make(map[string]int)}
 	for _, m := range months {
 		t.AtMost = t.AtMost || m.AtMost
-		t.Incomplete = t.Incomplete || m.isIncomplete()
+		t.Incomplete = t.Incomplete || isIncomplete(m)
 		for bank, count := range m.Released {
 			t.Released[bank] += count
 		}

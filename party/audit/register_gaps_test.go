@@ -148,7 +148,7 @@ func TestRepeatWithoutItsEarlierRun(t *testing.T) {
 			c.claimRun()
 			for range 2 {
 				r := c.register(2)
-				if r.Months[0].runs() != k.runs || r.Total.Incomplete != (k.runs != "2 of 2") || r.Err() != nil {
+				if runsCell(r.Months[0]) != k.runs || r.Total.Incomplete != (k.runs != "2 of 2") || r.Err() != nil {
 					t.Error(r.Text(true))
 				}
 				c.changeTemplate() // a new edition cancels the repeat
@@ -168,7 +168,7 @@ func TestUnusedRunsAreUnknown(t *testing.T) {
 	c.save(saved)
 	var runs []string
 	for _, r := range []*Register{c.register(2, saved), c.offline(saved), c.offline(filepath.Dir(c.export()))} {
-		runs = append(runs, r.Months[0].runs())
+		runs = append(runs, runsCell(r.Months[0]))
 	}
 	expectTexts(t, runs, "1 of 2", "1+? of 2", "1+? of 2")
 }

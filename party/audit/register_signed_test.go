@@ -45,7 +45,7 @@ func (c *monthFixture) registers() []*Register {
 func (c *monthFixture) expectTerms(want string, registers ...*Register) {
 	c.Helper()
 	for _, r := range registers {
-		if r.Months[0].terms() != want || (r.Err() != nil) != (want == register.TermsOther) {
+		if termsCell(r.Months[0]) != want || (r.Err() != nil) != (want == register.TermsOther) {
 			c.Errorf("want %s:\n%s", want, r.Text(true))
 		}
 	}

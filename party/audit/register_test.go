@@ -156,7 +156,7 @@ func TestRegisterComparesTerms(t *testing.T) {
 			noError(t, saveHeads(t.Context(), c.auditAt(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
 			for _, r := range []*Register{c.register(2), c.offline(folder)} {
 				expectTexts(t, r.Deviations, test.deviations...)
-				if m := r.Months[0]; m.terms() != test.terms || m.Runs != 0 ||
+				if m := r.Months[0]; termsCell(m) != test.terms || m.Runs != 0 ||
 					m.Sessions[0].Status != heads.StatusFailed {
 					t.Error(r.Text(true))
 				}
@@ -178,8 +178,8 @@ func TestRegisterCountsRuns(t *testing.T) {
 	c.sign("abc", "")
 	c.play("abc", "abc", 1, toTheEnd)
 	r := c.register(2)
-	if m := r.Months[0]; r.Err() != nil || m.runs() != "2 of 2" || m.terms() != register.TermsAgreed ||
-		m.released("a") != "2" {
+	if m := r.Months[0]; r.Err() != nil || runsCell(m) != "2 of 2" || termsCell(m) != register.TermsAgreed ||
+		releasedCell(m, "a") != "2" {
 		t.Error(r.Text(true))
 	}
 	c.deviate("run-MONTH", "connectivity-test", "alert_share: 0.5", "max_runs: 3")
@@ -188,12 +188,12 @@ func TestRegisterCountsRuns(t *testing.T) {
 	c.save(folder)
 	for _, r := range []*Register{c.register(2, folder), c.offline(folder)} {
 		m := r.Months[0]
-		if r.Err() == nil || m.runs() != "3 of 2" || m.released("a") != "≤4" ||
+		if r.Err() == nil || runsCell(m) != "3 of 2" || releasedCell(m, "a") != "≤4" ||
 			m.Sessions[2].Status != heads.StatusResult ||
 			!strings.Contains(fmt.Sprint(m.Sessions[2].Deviations), "alert_share") {
 			t.Error(r.Text(true))
 		}
-		if !strings.HasPrefix(m.Sessions[1].Transcript, m.transcript()) {
+		if !strings.HasPrefix(m.Sessions[1].Transcript, transcriptCell(m)) {
 			t.Error("the row lacks the transcript of the agreed run")
 		}
 	}

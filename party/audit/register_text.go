@@ -40,9 +40,9 @@ func (r *Register) Text(all bool) string {
 		if m.Deviations != nil {
 			name += " !"
 		}
-		cells := []string{name, m.State, m.runs(), m.terms(), m.Basis, m.transcript()}
+		cells := []string{name, m.State, runsCell(m), termsCell(m), m.Basis, transcriptCell(m)}
 		for _, bank := range banks {
-			cells = append(cells, m.released(bank))
+			cells = append(cells, releasedCell(m, bank))
 		}
 		table.Add(cells...)
 	}
@@ -62,8 +62,8 @@ func (r *Register) Text(all bool) string {
 	}
 	section("Deviations", r.Deviations)
 	for _, m := range r.Months {
-		if all || !m.isPlain() {
-			section(m.Month, append(m.readiness(), sessionLines(m.Sessions, all)...))
+		if all || !isPlain(m) {
+			section(m.Month, append(readiness(m), sessionLines(m.Sessions, all)...))
 		}
 	}
 	section("Sessions outside these months", sessionLines(r.Outside, all))
@@ -75,8 +75,8 @@ func (r *Register) Text(all bool) string {
 func (r *Register) HTML() []byte {
 	const banksPerTable = 6
 	return page.Render(registerText, template.FuncMap{
-		"headline": r.headline, "runs": (*row).runs, "terms": (*row).terms, "released": (*row).released,
-		"readiness": (*row).readiness, "describe": (*entry).describe, "time": human.Timestamp,
+		"headline": r.headline, "runs": runsCell, "terms": termsCell, "released": releasedCell,
+		"readiness": readiness, "describe": describeEntry, "time": human.Timestamp,
 		"total": r.Total.released, "agreed": r.agreedTerms, "join": strings.Join,
 		"legend": func() string { return legend },
 		"banks":  func() [][]string { return slices.Collect(slices.Chunk(r.banks(), banksPerTable)) },
@@ -118,9 +118,9 @@ func (r *Register) agreedTerms() (lines texts) {
 	from := ""
 	for i, m := range r.Months {
 		from = cmp.Or(from, m.Month)
-		terms, rest := register.MainTerms(m.agreed), r.Months[i+1:]
+		terms, rest := register.MainTerms(m.Agreed), r.Months[i+1:]
 		if len(rest) == 0 || rest[0].Month != dates.AddMonths(m.Month, 1) ||
-			register.MainTerms(rest[0].agreed) != terms {
+			register.MainTerms(rest[0].Agreed) != terms {
 			lines.addf("%s: %s.", periodText(from, m.Month), terms)
 			from = ""
 		}
@@ -145,7 +145,7 @@ func (r *Register) banks() (names []string) {
 }
 
 // isPlain reports whether the month needs no details beyond its table row.
-func (r *row) isPlain() bool {
+func isPlain(r *row) bool {
 	if len(r.Sessions) == 0 {
 		return r.Ready == nil
 	}
@@ -153,7 +153,7 @@ func (r *row) isPlain() bool {
 		r.Sessions[0].Without == nil
 }
 
-func (r *row) runs() string {
+func runsCell(r *row) string {
 	count := strconv.Itoa(r.Runs)
 	if r.Incomplete {
 		count += "+?"
@@ -167,9 +167,9 @@ func (r *row) runs() string {
 	return fmt.Sprintf("%s of %d", count, r.MaxRuns)
 }
 
-// terms returns the table cell that shows whether the month's sessions followed the agreed terms.
-// If the sessions differ, it shows the worst status.
-func (r *row) terms() string {
+// termsCell returns the table cell that shows whether the month's sessions followed the agreed
+// terms. If the sessions differ, it shows the worst status.
+func termsCell(r *row) string {
 	worstFirst := []string{register.TermsOther, register.TermsUnsigned, register.TermsEarlier, register.TermsAgreed}
 	for _, terms := range worstFirst {
 		if slices.ContainsFunc(r.Sessions, func(e *entry) bool { return e.Terms == terms }) {
@@ -179,9 +179,9 @@ func (r *row) terms() string {
 	return human.Unknown
 }
 
-// transcript returns the abbreviated transcript hash of the month's last successful session,
+// transcriptCell returns the abbreviated transcript hash of the month's last successful session,
 // preferring sessions that did not deviate from the terms.
-func (r *row) transcript() string {
+func transcriptCell(r *row) string {
 	var agreed, other string
 	for _, e := range r.Sessions {
 		switch {
@@ -195,9 +195,9 @@ func (r *row) transcript() string {
 	return fmt.Sprintf("%.10s", cmp.Or(agreed, other, human.Unknown))
 }
 
-func (r *row) released(bank string) string {
+func releasedCell(r *row, bank string) string {
 	count, found := r.Released[bank]
-	unknown := r.isIncomplete()
+	unknown := isIncomplete(r)
 	switch {
 	case slices.Contains(r.Absent, bank):
 		return "absent"
@@ -221,7 +221,7 @@ func countText(count int, atMost bool) string {
 // readiness lists which members did and did not report that they were ready to run the month. It
 // returns nil unless the month is open or missed and has no runs. It also returns nil if the row is
 // based only on exported files.
-func (r *row) readiness() (list texts) {
+func readiness(r *row) (list texts) {
 	if (r.State != register.StateOpen && r.State != register.StateMissed) || r.Runs > 0 ||
 		r.Basis == register.BasisExports {
 		return nil
@@ -234,8 +234,8 @@ func (r *row) readiness() (list texts) {
 	return list
 }
 
-// describe summarizes the session's outcome, participants and released scores.
-func (e *entry) describe() string {
+// describeEntry summarizes the session's outcome, participants and released scores.
+func describeEntry(e *entry) string {
 	sentences := texts{human.Capitalize(displayOutcome(e.Outcome))}
 	if e.Members != nil {
 		sentences.addf("Begun on %s by %s", e.Began.Format(time.DateOnly), human.List(e.Members))
@@ -263,7 +263,7 @@ func (e *entry) describe() string {
 
 func sessionLines(entries []*entry, all bool) (lines []string) {
 	for _, e := range entries {
-		line := e.Session + ": " + e.describe()
+		line := e.Session + ": " + describeEntry(e)
 		if all && e.Transcript != "" {
 			line += " Transcript hash: " + e.Transcript
 		}

@@ -79,7 +79,8 @@ type builder struct {
 
 // Build verifies the sessions in v and compares them with the months of the invitation.
 func Build(ctx context.Context, v *Survey, o Options) (*Result, error) {
-	b := &builder{Options: o, survey: v, recent: make(map[string]bool), result: new(Result)}
+	result := &Result{Months: []*Row{}, Outside: []*Entry{}} // JSON shows empty lists, not null
+	b := &builder{Options: o, survey: v, recent: make(map[string]bool), result: result}
 	entries, err := b.examineAll(ctx)
 	if err != nil {
 		return nil, err

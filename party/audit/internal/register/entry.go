@@ -20,17 +20,17 @@ import (
 // Entry is a session in the register. Before [merge], each copy of a session has a separate Entry.
 type Entry struct {
 	evidence.Replay
-	Log         string
-	Source      string
-	RecordedBy  string   // party whose saved heads supplied the outcome, if any
-	ConfirmedBy []string // other parties that saved the same outcome
-	Began       time.Time
-	Members     []string // members that signed a head in round 0
-	Absent      []string
-	Terms       string // a constant such as TermsAgreed; empty if the terms were not compared
-	AtMost      bool   // whether the counts in Released are only upper bounds
-	Deviations  texts
-	Notes       texts
+	Log         string    `json:"log,omitempty"`
+	Source      string    `json:"source,omitempty"`
+	RecordedBy  string    `json:"recorded_by,omitempty"`  // party whose saved heads supplied the outcome, if any
+	ConfirmedBy []string  `json:"confirmed_by,omitempty"` // other parties that saved the same outcome
+	Began       time.Time `json:"began,omitzero"`
+	Members     []string  `json:"members,omitempty"` // members that signed a head in round 0
+	Absent      []string  `json:"absent,omitempty"`
+	Terms       string    `json:"terms,omitempty"`   // a constant such as TermsAgreed; empty if not compared
+	AtMost      bool      `json:"at_most,omitempty"` // whether the counts in Released are only upper bounds
+	Deviations  texts     `json:"deviations,omitempty"`
+	Notes       texts     `json:"notes,omitempty"`
 
 	month       string
 	signedTerms [32]byte             // digest of the terms in the members' starting events; zero if unknown

@@ -34,24 +34,24 @@ const (
 	BasisNone    = "none"
 )
 
-// Row is a month in the register.
+// Row is a month in the register. Its JSON format is described in docs/outputs.md.
 type Row struct {
-	Month      string
-	State      string
-	Log        string
-	Basis      string
-	Members    []string // members according to the agreed terms
-	Absent     []string // members absent from every run
-	Ready      []string // banks that reported ready at any time; nil if the month is done
-	Runs       int
-	MaxRuns    int            // run limit, including agreed repeats; 0 means no limit
-	Released   map[string]int // number of scores released to each bank, summed over all runs
-	AtMost     bool
-	Incomplete bool  // whether Runs and Released may be missing some runs
-	Deviations texts // problems found in the month and its sessions
-	Sessions   []*Entry
+	Month      string         `json:"month"`
+	State      string         `json:"state"`
+	Log        string         `json:"log"`
+	Basis      string         `json:"basis"`
+	Members    []string       `json:"members"`          // members according to the agreed terms
+	Absent     []string       `json:"absent,omitempty"` // members absent from every run
+	Ready      []string       `json:"ready,omitempty"`  // banks that ever reported ready; nil if the month is done
+	Runs       int            `json:"runs"`
+	MaxRuns    int            `json:"max_runs"` // run limit, including agreed repeats; 0 means no limit
+	Released   map[string]int `json:"released"` // number of scores released to each bank over all runs
+	AtMost     bool           `json:"at_most,omitempty"`
+	Incomplete bool           `json:"incomplete,omitempty"` // whether Runs and Released may be missing some runs
+	Deviations texts          `json:"deviations,omitempty"` // problems found in the month and its sessions
+	Sessions   []*Entry       `json:"sessions"`
 
-	Agreed config.Terms // the month's terms in the latest edition
+	Agreed config.Terms `json:"-"` // the month's terms in the latest edition
 }
 
 func (b *builder) addRows(entries []*Entry) {
