@@ -121,7 +121,7 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 // one total per payer-payee pair and omits pairs that also occur within the month.
 func (r *Result) hasCoarseMargin() bool {
 	_, err := os.Stat(filepath.Join(r.Folder, store.AdjacentFile))
-	return err != nil && store.ReadTotals(r.Folder).Rows.Outside > 0
+	return err != nil && store.ReadTotals(r.Folder).Rows[store.RowsOutside] > 0
 }
 
 // dated returns a copy of b with b.day computed from b.when. The day is NaN unless b.when is an ISO

@@ -23,7 +23,7 @@ func FolderWarnings(dir string) []string {
 	}
 	path := filepath.Join(dir, store.TransactionsFile)
 	totals := store.ReadTotals(filepath.Clean(dir))
-	written := writtenMoney(totals)
+	written := totals.WrittenMoney()
 	if info, err := os.Stat(path); err != nil || written <= 0 || info.Size() == totals.Written.Bytes {
 		return warnings
 	}
@@ -35,24 +35,6 @@ func FolderWarnings(dir string) []string {
 	return append(warnings, fmt.Sprintf("%s is missing %.3g %% of the money that %s records, so it may be truncated: "+
 		"unless you removed rows on purpose, restore the file or prepare the export again",
 		path, 100*(1-money/written), store.TotalsFile))
-}
-
-// writtenMoney returns the total amount of the transactions file as "riskprop prepare" wrote it, or
-// 0 if that is unknown.
-func writtenMoney(totals store.Totals) float64 {
-	if totals.Written.Bytes > 0 {
-		return totals.Written.Money
-	}
-	// Releases up to 0.5.0 recorded only the total amount of the whole export. Use it if every row
-	// belongs to this bank, whose rows totals.Daily counts.
-	rows := 0.0
-	for _, count := range totals.Daily {
-		rows += count
-	}
-	if rows != float64(totals.Rows.Kept) {
-		return 0
-	}
-	return totals.Money.Kept
 }
 
 // sumPayments adds up the amounts in a transactions file, except for withdrawals.

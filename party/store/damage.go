@@ -19,8 +19,7 @@ func CheckData(dir string, names ...string) error {
 	if !record.Exists() {
 		return nil
 	}
-	var totals Totals
-	err := DecodeTotals(dir, &totals)
+	totals, err := DecodeTotals(dir)
 	lostTotals := errors.Is(err, fs.ErrNotExist) || errors.Is(err, errInvalidTotals)
 	written := record.Written
 	if written == nil { // infer minimum sizes for releases up to 0.6.0

@@ -7,46 +7,119 @@ import (
 	"path/filepath"
 
 	"riskprop/bus/disk"
+	"riskprop/party/month/alarm"
 )
+
+// Keys of Totals.Rows and Totals.Money that the library reads.
+const (
+	RowsKept    = "kept"    // rows that contribute to the scores
+	RowsOutside = "outside" // rows out of the date range
+)
+
+// Totals is the content of [TotalsFile], which "riskprop prepare" writes. Next month's export is
+// compared with it.
+type Totals struct {
+	Version    int                    `json:"version"`
+	Rows       map[string]int         `json:"rows"`  // row count of the whole export, by outcome
+	Money      map[string]json.Number `json:"money"` // total amount by outcome
+	Currency   string                 `json:"currency,omitempty"`
+	ControlSum json.Number            `json:"control_sum"`
+	// Daily is the number of the bank's rows kept on each day. It has a single entry if days are
+	// unknown or span more than a year.
+	Daily   []float64         `json:"daily"`
+	Figures map[string]Figure `json:"figures"`
+	Alarms  []Alarm           `json:"alarms"` // suspicious differences from last month; nil without --previous
+
+	Sources map[string]SourceTotals `json:"sources,omitempty"` // totals by source, if the mapping declares sources
+	Caveats []Caveat                `json:"caveats,omitempty"`
+	Written Written                 `json:"written"` // zero in releases up to 0.5.0
+}
+
+// Written summarizes a bank's transactions file so that readers can detect truncation.
+type Written struct {
+	Bytes int64       `json:"bytes"`
+	Money json.Number `json:"money"` // total amount, excluding withdrawals
+}
+
+// Caveat is a suspected problem with the export that would affect the result. The investigators'
+// report shows it at the top.
+type Caveat struct {
+	Kind    string `json:"kind"`
+	Message string `json:"message"` // description of the problem, without account ids
+}
+
+// Figure is a statistic for month-to-month comparison, averaged over a bank's rows, days or
+// accounts.
+type Figure struct {
+	Value float64 `json:"value"`
+	// Weight is the effective sample size. The relative standard error of Value is about 1/√Weight.
+	Weight float64 `json:"weight"`
+}
+
+// Alarm describes a suspicious result of comparing an export with last month's, usually a large
+// change.
+type Alarm struct {
+	Figure   string      `json:"figure"`
+	Previous float64     `json:"previous"`
+	Now      float64     `json:"now"`
+	Value    alarm.Alarm `json:"message"` // stored as its text
+}
+
+// SourceTotals holds one source's totals.
+type SourceTotals struct {
+	Files       int         `json:"files"`
+	Rows        int         `json:"rows"`
+	Money       json.Number `json:"money"`
+	RowsPerDay  Figure      `json:"rows_per_day"`
+	MoneyPerRow Figure      `json:"money_per_row"`
+}
 
 // errInvalidTotals describes a totals file that exists but cannot be decoded.
 var errInvalidTotals = errors.New("is damaged, or from a later release")
 
-// DecodeTotals decodes the totals file in the data folder dir into v, like [json.Unmarshal]. It
-// refuses a later version, whose keys may have other meanings.
-func DecodeTotals(dir string, v any) error {
+// DecodeTotals reads the totals file in the data folder dir. It refuses a later version, whose keys
+// may have other meanings. On error, the totals are zero.
+func DecodeTotals(dir string) (Totals, error) {
 	path := filepath.Join(dir, TotalsFile)
 	text, err := disk.ReadText(path)
 	if err != nil {
-		return err
+		return Totals{}, err
 	}
-	var header struct{ Version int }
-	if json.Unmarshal(text, &header) != nil || header.Version > 1 || json.Unmarshal(text, v) != nil {
-		return fmt.Errorf("%s %w", path, errInvalidTotals)
+	var t Totals
+	if json.Unmarshal(text, &t) != nil || t.Version > 1 {
+		return Totals{}, fmt.Errorf("%s %w", path, errInvalidTotals)
 	}
-	return nil
-}
-
-// Totals is the part of the totals file that the library uses. "riskprop prepare" writes the file.
-type Totals struct {
-	Currency string
-	Rows     struct{ Kept, Outside int } // rows of the whole export that were used, or out of the date range
-	Money    struct{ Kept float64 }      // total amount of the rows that were used
-	Daily    []float64                   // number of this bank's rows on each day
-	Caveats  []struct{ Message string }
-	// Written describes the transactions file as it was written. It is zero in releases up to 0.5.0.
-	Written struct {
-		Bytes int64
-		Money float64
-	}
+	return t, nil
 }
 
 // ReadTotals returns the totals in the data folder dir. The file is optional, so the result is zero
 // if dir is empty, or if the file is missing or invalid.
-func ReadTotals(dir string) Totals {
-	var totals Totals
-	if dir == "" || DecodeTotals(dir, &totals) != nil {
-		return Totals{}
+func ReadTotals(dir string) (t Totals) {
+	if dir != "" {
+		t, _ = DecodeTotals(dir)
 	}
-	return totals
+	return t
+}
+
+// WrittenMoney returns the total amount of the transactions file as "riskprop prepare" wrote it, or
+// 0 if that is unknown.
+func (t Totals) WrittenMoney() float64 {
+	money := t.Written.Money
+	if t.Written.Bytes <= 0 {
+		// Releases up to 0.5.0 recorded only the total amount of the whole export. Use it if every
+		// row belongs to this bank, whose rows t.Daily counts.
+		rows := 0.0
+		for _, count := range t.Daily {
+			rows += count
+		}
+		if rows != float64(t.Rows[RowsKept]) {
+			return 0
+		}
+		money = t.Money[RowsKept]
+	}
+	amount, err := money.Float64()
+	if err != nil {
+		return 0
+	}
+	return amount
 }

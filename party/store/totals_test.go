@@ -10,7 +10,7 @@ func TestReadTotals(t *testing.T) {
 	const keys = `"currency":"EUR","rows":{"outside":2},"written":{"bytes":70,"money":1.5000}}`
 	newBank(t, map[string]string{"totals.json": `{"version":1,` + keys})
 	got := ReadTotals(".")
-	if got.Currency != "EUR" || got.Rows.Outside != 2 || got.Written.Bytes != 70 || got.Written.Money != 1.5 {
+	if got.Currency != "EUR" || got.Rows[RowsOutside] != 2 || got.Written.Bytes != 70 || got.WrittenMoney() != 1.5 {
 		t.Errorf("ReadTotals = %+v, want the values of %s", got, keys)
 	}
 	if got := ReadTotals(""); !reflect.DeepEqual(got, Totals{}) {
@@ -19,11 +19,26 @@ func TestReadTotals(t *testing.T) {
 
 	for _, text := range []string{"", `{"version":1,` + keys[:30], `{"version":2,` + keys, `{"daily":1,` + keys} {
 		must(t, Write("totals.json", []byte(text)))
-		if err := DecodeTotals(".", new(Totals)); !errors.Is(err, errInvalidTotals) {
+		if _, err := DecodeTotals("."); !errors.Is(err, errInvalidTotals) {
 			t.Errorf("DecodeTotals of %q = %v, want %v", text, err, errInvalidTotals)
 		}
 		if got := ReadTotals("."); !reflect.DeepEqual(got, Totals{}) {
 			t.Errorf("ReadTotals of %q = %+v, want zero", text, got)
+		}
+	}
+}
+
+// Releases up to 0.5.0 recorded only the money of the whole export, which may cover several banks.
+func TestWrittenMoneyOfEarlierRelease(t *testing.T) {
+	for text, want := range map[string]float64{
+		`{"rows":{"kept":3},"money":{"kept":2.5000},"daily":[1,2]}`: 2.5,
+		`{"rows":{"kept":4},"money":{"kept":2.5000},"daily":[1,2]}`: 0,
+		`{"rows":{"kept":3},"money":{"kept":2e5000},"daily":[1,2]}`: 0,
+		`{}`: 0,
+	} {
+		newBank(t, map[string]string{TotalsFile: text})
+		if got := ReadTotals(".").WrittenMoney(); got != want {
+			t.Errorf("WrittenMoney of %s = %v, want %v", text, got, want)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // report prints a summary of the rows read and skipped and the folders written to o.Out.
@@ -54,7 +55,7 @@ func (o Options) report(u *ui.UI, r *convert.Result, trained models) error {
 	o.suggestOneModel(u, r)
 
 	written := make(map[string]map[string]int)
-	records := make(map[string]*convert.Record)
+	records := make(map[string]*store.Totals)
 	for _, f := range r.Folders {
 		written[f.Bank] = map[string]int{"accounts": f.Accounts, "transactions": f.Transactions}
 		records[f.Bank] = f.Record

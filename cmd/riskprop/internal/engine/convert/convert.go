@@ -53,6 +53,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // Job describes a conversion.
@@ -121,7 +122,7 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 	if problems.Count > 0 {
 		return nil, &InputError{problems}
 	}
-	var records []*Record
+	var records []*store.Totals
 	for _, bank := range banks {
 		record, err := n.reconcile(bank, job.Previous, job.Invited)
 		if err != nil {

@@ -5,18 +5,11 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
-// Figure is a statistic for month-to-month comparison, averaged over a bank's rows, days or
-// accounts.
-type Figure struct {
-	Value float64 `json:"value"`
-	// Weight is the effective sample size. The relative standard error of Value is about 1/√Weight.
-	Weight float64 `json:"weight"`
-}
-
-// Keys of Record.Figures.
+// Keys of [store.Totals.Figures].
 const (
 	rowsPerDay = "rows"
 	moneyIn    = "money_in"
@@ -44,7 +37,7 @@ func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(
 
 // measure computes the totals and figures of bank, given an index of last month's accounts. It must
 // be called before sumByPeriod, which empties the journal.
-func (n *network) measure(bank uint32, known *index) *Record {
+func (n *network) measure(bank uint32, known *index) *store.Totals {
 	r, period := n.journal.totals.record(), n.journal.period()
 	r.Currency = n.currencies.result()
 	r.Caveats = n.caveats
@@ -97,7 +90,7 @@ func (n *network) measure(bank uint32, known *index) *Record {
 	}
 	set := func(name string, sum, of, weight float64) {
 		// Cap the weight at the number of accounts, since an account's rows are not independent.
-		r.Figures[name] = Figure{sum / max(1, of), min(weight, accounts)}
+		r.Figures[name] = store.Figure{Value: sum / max(1, of), Weight: min(weight, accounts)}
 	}
 	rows := floats.Sum(r.Daily)
 	set(rowsPerDay, rows, float64(len(r.Daily)), rows)

@@ -150,8 +150,8 @@ func (j *journal) drop(outcome int, condition func(payment) bool) {
 	}
 }
 
-// period returns the date range that [Record.Daily] covers. It returns a single day if the range
-// exceeds a year, or if the input has period numbers instead of days.
+// period returns the date range that [store.Totals.Daily] covers. It returns a single day if the
+// range exceeds a year, or if the input has period numbers instead of days.
 func (j *journal) period() cell.Span {
 	s := j.counted
 	if !j.window.Start.IsZero() {

@@ -7,6 +7,7 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -23,7 +24,7 @@ type network struct {
 	duplicates *duplicates
 	journal    *journal
 	findings   *findings
-	caveats    []Caveat
+	caveats    []store.Caveat
 	month      string     // YYYY-MM if an invitation sets the date range, otherwise empty
 	scores     *scoreList // the content of Job.Scores; nil without one
 }
@@ -68,8 +69,8 @@ func (n *network) describeWindow() string {
 
 // addCaveat records a caveat unless one of that kind already exists.
 func (n *network) addCaveat(kind, message string) {
-	if !slices.ContainsFunc(n.caveats, func(c Caveat) bool { return c.Kind == kind }) {
-		n.caveats = append(n.caveats, Caveat{kind, message})
+	if !slices.ContainsFunc(n.caveats, func(c store.Caveat) bool { return c.Kind == kind }) {
+		n.caveats = append(n.caveats, store.Caveat{Kind: kind, Message: message})
 	}
 }
 

@@ -55,7 +55,7 @@ func (f *folderWriter) checkUnused(dir string, banks []uint32) error {
 }
 
 // write writes a folder under dir for each bank, or none on error. records[i] belongs to banks[i].
-func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all progress) error {
+func (f *folderWriter) write(dir string, banks []uint32, records []*store.Totals, all progress) error {
 	var list []disk.File
 	for i, bank := range banks {
 		name := f.banks.names[bank]

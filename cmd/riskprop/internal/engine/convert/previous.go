@@ -20,21 +20,12 @@ import (
 	"riskprop/party/store"
 )
 
-// Alarm describes a suspicious result of comparing an export with last month's, usually a large
-// change.
-type Alarm struct {
-	Figure   string      `json:"figure"`
-	Previous float64     `json:"previous"`
-	Now      float64     `json:"now"`
-	Value    alarm.Alarm `json:"message"` // stored as its text
-}
-
-// reconcile computes the Record for bank. If previous names a folder, it compares the result with
-// last month's Record there.
+// reconcile computes the totals of bank. If previous names a folder, it compares the result with
+// last month's totals there.
 //
 // If invited is set, the members' bank codes come from an invitation. In that case a bank without a
 // code has left the consortium, so a change in its share of the payments raises no alarm.
-func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record, error) {
+func (n *network) reconcile(bank uint32, previous string, invited bool) (*store.Totals, error) {
 	if previous == "" {
 		return n.measure(bank, newIndex()), nil
 	}
@@ -48,18 +39,18 @@ func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record
 			"or prepare that month again; nothing was written", err)
 	}
 	r := n.measure(bank, known)
-	maps.DeleteFunc(before.Figures, func(name string, _ Figure) bool {
+	maps.DeleteFunc(before.Figures, func(name string, _ store.Figure) bool {
 		member, isShare := strings.CutPrefix(name, bankShare)
 		return invited && isShare && !n.banks.directory.isMember(member)
 	})
-	r.compare(before)
+	compare(r, before)
 	return r, nil
 }
 
 // readPrevious reads the record and the account ids in a bank's folder.
-func readPrevious(dir string) (*Record, *index, error) {
-	r := new(Record)
-	if err := store.DecodeTotals(dir, r); err != nil {
+func readPrevious(dir string) (*store.Totals, *index, error) {
+	r, err := store.DecodeTotals(dir)
+	if err != nil {
 		return nil, nil, err
 	}
 	if r.Version != 1 || len(r.Daily) == 0 || len(r.Figures) == 0 {
@@ -80,7 +71,7 @@ func readPrevious(dir string) (*Record, *index, error) {
 		}
 		known.add(key{id: t.Row[id]}, 1)
 	}
-	return r, known, nil
+	return &r, known, nil
 }
 
 // Factors by which a figure may change between months without raising an alarm.
@@ -91,37 +82,37 @@ const (
 
 // differ reports whether a and b differ by more than factor. To allow for chance, it first reduces
 // the larger value by three standard errors.
-func differ(a, b Figure, factor float64) bool {
+func differ(a, b store.Figure, factor float64) bool {
 	if a.Value < b.Value {
 		a, b = b, a
 	}
 	return a.Value*(1-3/math.Sqrt(max(1, a.Weight))) > factor*b.Value
 }
 
-func (r *Record) raise(name string, was, is float64, what, cause string) {
+func raise(r *store.Totals, name string, was, is float64, what, cause string) {
 	change := alarm.Alarm{Kind: alarm.Change, Figure: what, Before: formatFigure(was), Now: formatFigure(is)}
 	change.Cause = cause
-	r.Alarms = append(r.Alarms, Alarm{name, was, is, change})
+	r.Alarms = append(r.Alarms, store.Alarm{Figure: name, Previous: was, Now: is, Value: change})
 }
 
 // compare sets r.Alarms by comparing r with last month's record.
-func (r *Record) compare(before *Record) {
-	r.Alarms = []Alarm{}
+func compare(r, before *store.Totals) {
+	r.Alarms = []store.Alarm{}
 	check := func(name string, factor float64, what, cause string) {
 		if was, is := before.Figures[name], r.Figures[name]; differ(was, is, factor) {
-			r.raise(name, was.Value, is.Value, what, cause)
+			raise(r, name, was.Value, is.Value, what, cause)
 		}
 	}
 	if rows := floats.Sum(r.Daily); maps.Equal(r.Money, before.Money) && slices.Equal(r.Daily, before.Daily) {
-		r.raise("unchanged", rows, rows, "rows kept, with the very same money",
+		raise(r, "unchanged", rows, rows, "rows kept, with the very same money",
 			"this is last month's export and mapping")
 	}
 	if !isTrend(before.Daily, r.Daily) {
-		check(rowsPerDay, volumeFactor, "rows kept a day", r.causeOfRows(before))
+		check(rowsPerDay, volumeFactor, "rows kept a day", causeOfRows(r, before))
 		// Tolerate some empty days: month lengths differ by up to three days, holidays can last
 		// two, and small exports have empty days by chance.
 		days := float64(max(len(r.Daily), len(before.Daily)-3))
-		was, is := before.covered(), r.covered()
+		was, is := covered(before), covered(r)
 		if days-is > 1.5*(float64(len(before.Daily))-was)+2+days*days/max(days, floats.Sum(before.Daily)) {
 			cause := "the export lacks a file, sheet or partition, or is of another month, or day and month are swapped"
 			// Mention the month lengths only if the number of days covered has not fallen.
@@ -130,7 +121,7 @@ func (r *Record) compare(before *Record) {
 			if is >= was {
 				cause += fmt.Sprintf(" (this month has %d days, and last month had %d)", len(r.Daily), len(before.Daily))
 			}
-			r.raise("days", was, is, "days covered", cause)
+			raise(r, "days", was, is, "days covered", cause)
 		}
 	}
 	const amounts = "amounts are in another unit or currency, debits and credits are mixed up, or a payday is missing"
@@ -144,10 +135,10 @@ func (r *Record) compare(before *Record) {
 				"one of its codes has changed or is missing under banks, or the export lacks these payments")
 		}
 	}
-	r.compareSources(before)
+	compareSources(r, before)
 	was, is := before.Figures[recurring], r.Figures[knownShare]
 	if is.Value < was.Value && differ(was, is, volumeFactor) {
-		r.raise(knownShare, was.Value, is.Value, "share of known accounts",
+		raise(r, knownShare, was.Value, is.Value, "share of known accounts",
 			"ids are written in another way: without their zeros, or with a fraction, an exponent or a prefix")
 	}
 }
@@ -161,7 +152,7 @@ func formatFigure(x float64) string {
 }
 
 // covered counts the days that have more than a tenth of the mean number of rows.
-func (r *Record) covered() float64 {
+func covered(r *store.Totals) float64 {
 	least := r.Figures[rowsPerDay].Value / 10
 	return float64(floats.Count(func(rows float64) bool { return rows > least }, r.Daily))
 }
@@ -186,7 +177,7 @@ func isTrend(before, now []float64) bool {
 
 // causeOfRows returns the likely cause of a change in the number of kept rows. It looks at which
 // other outcome's row count changed most.
-func (r *Record) causeOfRows(before *Record) (cause string) {
+func causeOfRows(r, before *store.Totals) (cause string) {
 	largest := -1.0
 	for outcome, text := range []string{
 		outcomeRead:     "a file, sheet or partition is missing, or is there twice",

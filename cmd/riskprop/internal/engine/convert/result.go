@@ -4,6 +4,7 @@ import (
 	"math/big"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/store"
 )
 
 // Result summarizes a conversion's input and output.
@@ -84,12 +85,12 @@ type Source struct {
 type Folder struct {
 	Bank                   string
 	Accounts, Transactions int
-	Record                 *Record
+	Record                 *store.Totals
 	Suspects               []string // ids of the bank's accounts in a list of suspects
 }
 
 // result builds the Result after the folders have been written.
-func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *Result {
+func (n *network) result(banks []uint32, records []*store.Totals, sums *periodSums) *Result {
 	j := n.journal
 	outcomes := &j.totals.outcomes
 	r := &Result{

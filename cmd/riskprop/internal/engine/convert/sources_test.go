@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
-	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/config"
 	"riskprop/party/store"
 )
@@ -38,7 +37,7 @@ func cashSource(name, amount, more string) string {
 
 // run writes the files under dir and prepares them. If mapping is empty, it uses the one from
 // --suggest.
-func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o outcome, r convert.Record) {
+func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o outcome, r store.Totals) {
 	t.Helper()
 	for name, text := range f {
 		path := filepath.Join(dir, name)
@@ -262,7 +261,7 @@ func TestAlarmsBySource(t *testing.T) {
 	} {
 		o, r := c.run(t, name, mapping, "first.out")
 		o.wantSuccess(t)
-		about := func(a convert.Alarm, figure string) bool { return a.Figure == figure }
+		about := func(a store.Alarm, figure string) bool { return a.Figure == figure }
 		if !slices.EqualFunc(r.Alarms, strings.Fields(c.want), about) {
 			t.Errorf("%s: %+v", name, r.Alarms)
 		}

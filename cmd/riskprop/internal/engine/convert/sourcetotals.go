@@ -7,6 +7,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // sourceTotal sums the rows read from one source, across all its layouts.
@@ -14,15 +15,6 @@ type sourceTotal struct {
 	total
 	files    int
 	inPeriod flow // rows in the date range, after filtering and deduplication but before netting
-}
-
-// SourceRecord holds one source's totals in a [Record].
-type SourceRecord struct {
-	Files       int         `json:"files"`
-	Rows        int         `json:"rows"`
-	Money       json.Number `json:"money"`
-	RowsPerDay  Figure      `json:"rows_per_day"`
-	MoneyPerRow Figure      `json:"money_per_row"`
 }
 
 // startFile counts a new file and attributes subsequent rows to the named source.
@@ -37,14 +29,14 @@ func (t *totals) startFile(name string) {
 	t.source.files++
 }
 
-func (t *totals) bySource(days int) map[string]SourceRecord {
-	records := make(map[string]SourceRecord)
+func (t *totals) bySource(days int) map[string]store.SourceTotals {
+	records := make(map[string]store.SourceTotals)
 	for name, s := range t.sources {
 		f := s.inPeriod
-		records[name] = SourceRecord{
+		records[name] = store.SourceTotals{
 			Files: s.files, Rows: s.rows, Money: json.Number(s.amount().FloatString(4)),
-			RowsPerDay:  Figure{f.rows / float64(days), f.rows},
-			MoneyPerRow: Figure{f.money / max(1, f.rows), f.weight()},
+			RowsPerDay:  store.Figure{Value: f.rows / float64(days), Weight: f.rows},
+			MoneyPerRow: store.Figure{Value: f.money / max(1, f.rows), Weight: f.weight()},
 		}
 	}
 	return records
@@ -55,13 +47,13 @@ const sourceFactor = 1.5
 
 // compareSources raises an alarm for each source that has vanished or changed sharply. A vanished
 // source is treated as renamed if a new one has similar row counts and amounts.
-func (r *Record) compareSources(before *Record) {
+func compareSources(r, before *store.Totals) {
 	if len(before.Sources) == 1 && len(r.Sources) <= 1 { // with one source, comparing the overall totals is enough
 		return
 	}
 	added := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Sources)),
 		func(name string) bool { return before.Sources[name].Files > 0 })
-	near := func(a, b Figure) bool { return max(a.Value, b.Value) <= shareFactor*min(a.Value, b.Value) }
+	near := func(a, b store.Figure) bool { return max(a.Value, b.Value) <= shareFactor*min(a.Value, b.Value) }
 	for _, name := range slices.Sorted(maps.Keys(before.Sources)) {
 		was, is := before.Sources[name], r.Sources[name]
 		renamed := slices.IndexFunc(added, func(name string) bool {
@@ -76,10 +68,10 @@ func (r *Record) compareSources(before *Record) {
 		switch a, b := was.RowsPerDay, is.RowsPerDay; {
 		case a.Value == 0:
 		case b.Value == 0, differ(a, b, sourceFactor):
-			r.raise("source_rows:"+name, a.Value, b.Value, "rows a day"+of, "one of its files is missing, cut off, "+
+			raise(r, "source_rows:"+name, a.Value, b.Value, "rows a day"+of, "one of its files is missing, cut off, "+
 				"there twice or of another month, or is read by another source, or a filtered value has changed")
 		case differ(was.MoneyPerRow, is.MoneyPerRow, shareFactor):
-			r.raise("source_money:"+name, was.MoneyPerRow.Value, is.MoneyPerRow.Value, "money for each row"+of,
+			raise(r, "source_money:"+name, was.MoneyPerRow.Value, is.MoneyPerRow.Value, "money for each row"+of,
 				"its amounts are in another unit or currency")
 		}
 	}

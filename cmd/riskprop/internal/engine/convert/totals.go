@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/store"
 )
 
 // total is a row count and a sum of amounts, which may exceed 64 bits.
@@ -48,7 +49,7 @@ const (
 	outcomeRepeated // an earlier row has the same id
 )
 
-var outcomeNames = [...]string{"read", "kept", "netted", "filtered", "outside", "unused", "repeated"}
+var outcomeNames = [...]string{"read", store.RowsKept, "netted", "filtered", store.RowsOutside, "unused", "repeated"}
 
 // totals sums the transaction rows by outcome and by source.
 type totals struct {
@@ -117,42 +118,10 @@ func (t *totals) names() []string {
 	return outcomeNames[:]
 }
 
-// Record is the content of the totals file in a bank's folder. Next month's export is compared with
-// it.
-type Record struct {
-	Version    int                    `json:"version"`
-	Rows       map[string]int         `json:"rows"`  // row count by outcome
-	Money      map[string]json.Number `json:"money"` // total amount by outcome
-	Currency   string                 `json:"currency,omitempty"`
-	ControlSum json.Number            `json:"control_sum"`
-	// Daily is the number of the bank's rows kept on each day. It has a single entry if days are
-	// unknown or span more than a year.
-	Daily   []float64         `json:"daily"`
-	Figures map[string]Figure `json:"figures"`
-	Alarms  []Alarm           `json:"alarms"` // suspicious differences from last month; nil without --previous
-
-	Sources map[string]SourceRecord `json:"sources,omitempty"` // totals by source, if the mapping declares sources
-	Caveats []Caveat                `json:"caveats,omitempty"`
-	Written Written                 `json:"written"`
-}
-
-// Written summarizes a bank's transactions file so that readers can detect truncation.
-type Written struct {
-	Bytes int64       `json:"bytes"`
-	Money json.Number `json:"money"` // total amount, excluding withdrawals
-}
-
-// Caveat is a suspected problem with the export that would affect the result. The investigators'
-// report shows it at the top.
-type Caveat struct {
-	Kind    string `json:"kind"`
-	Message string `json:"message"` // description of the problem, without account ids
-}
-
-func (t *totals) record() *Record {
-	r := &Record{
+func (t *totals) record() *store.Totals {
+	r := &store.Totals{
 		Version: 1, Rows: make(map[string]int), Money: make(map[string]json.Number),
-		Figures: make(map[string]Figure), ControlSum: json.Number(t.control.amount().FloatString(4)),
+		Figures: make(map[string]store.Figure), ControlSum: json.Number(t.control.amount().FloatString(4)),
 	}
 	for outcome, name := range t.names() {
 		r.Rows[name] = t.outcomes[outcome].rows

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/partytest/long"
 	"riskprop/party/store"
 )
@@ -28,13 +27,13 @@ func parseRat(t *testing.T, text string) *big.Rat {
 
 // checkTotals reads the totals file in dir and checks that the rows and amounts in each category
 // (kept, netted and so on) add up to the totals read.
-func checkTotals(t *testing.T, dir string) *convert.Record {
+func checkTotals(t *testing.T, dir string) *store.Totals {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(dir, store.TotalsFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := new(convert.Record)
+	r := new(store.Totals)
 	if err := json.Unmarshal(data, r); err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +55,7 @@ func checkTotals(t *testing.T, dir string) *convert.Record {
 
 // checkKept is like checkTotals, for a single-bank export. It also checks that the amount kept
 // equals the sum of transactions.csv, excluding withdrawals.
-func checkKept(t *testing.T, dir string) *convert.Record {
+func checkKept(t *testing.T, dir string) *store.Totals {
 	t.Helper()
 	r := checkTotals(t, dir)
 	text, err := os.ReadFile(filepath.Join(dir, "transactions.csv"))
