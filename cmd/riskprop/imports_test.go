@@ -77,12 +77,11 @@ func allowedImporters() map[string]string {
 		"github.com/goccy/go-yaml":          "party/config",
 		"github.com/google/differential-privacy": "cmd/riskprop/internal/bank/learn " +
 			"cmd/riskprop/internal/evaluator/evaluate",
-		"filippo.io/age":                   "party/config",
-		"github.com/klauspost/compress/s2": "bus/jet",
-		"github.com/parquet-go/parquet-go": "cmd/riskprop/internal/engine/tables",
-		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables party/store " +
-			"cmd/riskprop/internal/investigator/results",
-		"github.com/xuri/excelize/v2": "cmd/riskprop/internal/engine/tables",
+		"filippo.io/age":                     "party/config",
+		"github.com/klauspost/compress/s2":   "bus/jet",
+		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/engine/tables",
+		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables party/store",
+		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/engine/tables",
 	}
 }
 

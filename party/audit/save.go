@@ -20,10 +20,9 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/keygen"
+	"riskprop/party/store"
 	"riskprop/schema"
 )
-
-const headsSuffix = ".rpheads"
 
 // SaveHeads writes the heads and manifests of log to p.Store().HeadsFile(name), with the results of
 // replaying its sessions. log may be opened under any role. If a member's last head has not reached
@@ -188,7 +187,7 @@ func keepCopy(path, digest string, hooks client.Hooks) error {
 		return err
 	}
 	defer file.Close() // read-only, so a close error loses no data
-	name := fmt.Sprintf("%s.%.12s%s", strings.TrimSuffix(filepath.Base(path), headsSuffix), digest, headsSuffix)
+	name := fmt.Sprintf("%s.%.12s%s", strings.TrimSuffix(filepath.Base(path), store.HeadsExt), digest, store.HeadsExt)
 	hooks.Notify(client.Warning, "the log has lost records that %s has: keeping them beside it in %s", path, name)
 	text := func(w io.Writer) error {
 		_, err := io.Copy(w, file)

@@ -18,6 +18,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/store"
 )
 
 // collector opens and scans the logs and files from which a register is built.
@@ -88,7 +89,7 @@ func (c *collector) addSource(ctx context.Context, s *source, saved *evidence.Su
 	return nil
 }
 
-func isHeads(path string) bool { return strings.EqualFold(filepath.Ext(path), headsSuffix) }
+func isHeads(path string) bool { return strings.EqualFold(filepath.Ext(path), store.HeadsExt) }
 
 // findFiles searches folders and p's heads folder, and returns the exported files followed by the
 // heads files. p is nil in an offline audit.

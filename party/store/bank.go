@@ -140,9 +140,12 @@ func (b Bank) OutcomesFile() string { return filepath.Join(b.State, b.Name+".out
 // ForgottenFile returns the path of the file listing the months erased by "riskprop forget".
 func (b Bank) ForgottenFile() string { return filepath.Join(b.State, b.Name+".forgotten.json") }
 
+// HeadsExt is the extension of a file of saved heads.
+const HeadsExt = ".rpheads"
+
 // HeadsFile returns the path of the file that archives the named log's signed heads.
 func (b Bank) HeadsFile(log string) string {
-	return filepath.Join(b.State, b.Name+".retired", log+".rpheads")
+	return filepath.Join(b.State, b.Name+".retired", log+HeadsExt)
 }
 
 // Exists reports whether a path leads to a file or folder.

@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,6 +21,14 @@ var keptCopy = regexp.MustCompile(`^(.+)\.kept-[1-9]\d*\.csv$`)
 func (l layout) hasCopy(name string) bool {
 	match := keptCopy.FindStringSubmatch(name)
 	return match != nil && slices.Contains(l, match[1]+".csv")
+}
+
+// KeptCopies returns the names of the kept copies of the table at path, including those whose
+// number a user has replaced.
+func KeptCopies(path string) []string {
+	pattern := strings.TrimSuffix(filepath.Base(path), ".csv") + ".kept-*.csv"
+	names, _ := fs.Glob(os.DirFS(filepath.Dir(path)), pattern) // the pattern is valid for any result table
+	return names
 }
 
 // keep moves the file at from to a kept copy of the table at path, and warns unless warn is nil.

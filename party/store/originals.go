@@ -38,6 +38,21 @@ func originalOf(path string) string {
 	return filepath.Join(filepath.Dir(path), ".riskprop-"+filepath.Base(path)+originalExt)
 }
 
+// IsOriginal reports whether path has the name of a table's original.
+func IsOriginal(path string) bool {
+	matched, _ := filepath.Match(originalOf("*.csv"), filepath.Base(path)) // cannot fail: the pattern is valid
+	return matched
+}
+
+// DecodeOriginal returns a reader of the table that file, an original, holds.
+func DecodeOriginal(file io.Reader) (io.ReadCloser, error) {
+	text, err := zstd.NewReader(file, zstd.WithDecoderConcurrency(1))
+	if err != nil {
+		return nil, err
+	}
+	return text.IOReadCloser(), nil
+}
+
 // stamp identifies the content of a companion. It ignores the keys of run.json that change while
 // the scores stay the same.
 func stamp(companion []byte) string {
@@ -141,7 +156,7 @@ func useOriginal(path string, use func(text io.Reader) bool) bool {
 	if !slices.ContainsFunc(storedStamps(path), matches) {
 		return false
 	}
-	text, err := zstd.NewReader(file, zstd.WithDecoderConcurrency(1))
+	text, err := DecodeOriginal(file)
 	if err != nil {
 		return false
 	}

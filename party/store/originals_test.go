@@ -46,6 +46,22 @@ func wantTable(t *testing.T, path, want string, wantOriginal bool) {
 	}
 }
 
+func TestOriginalsAreRecognizedAndDecoded(t *testing.T) {
+	newResults(t)
+	original := originalOf(scoresPath)
+	if !IsOriginal(original) || IsOriginal(scoresPath) || IsOriginal(scoresPath+originalExt) {
+		t.Errorf("IsOriginal does not tell %s from other files", original)
+	}
+	data, err := os.ReadFile(original)
+	must(t, err)
+	table, err := DecodeOriginal(bytes.NewReader(data))
+	must(t, err)
+	defer table.Close()
+	if text, err := io.ReadAll(table); string(text) != writtenScores || err != nil {
+		t.Errorf("the original holds %q, %v; want %q", text, err, writtenScores)
+	}
+}
+
 func TestChangedTablesAreReadAsWritten(t *testing.T) {
 	b := newResults(t)
 	for path, written := range map[string]string{scoresPath: writtenScores, casesPath: writtenCases} {

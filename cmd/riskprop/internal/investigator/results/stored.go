@@ -138,7 +138,7 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 // latest earlier month.
 func (s storedRun) linkPrevious(u *ui.UI, r *analysis.Result, named flags.Folder) (string, error) {
 	runs := filepath.Join(s.folder(), "..")
-	if r.Run.Local != nil { // local reports are one level deeper; see config.Party.LocalFolder
+	if r.Run.Local != nil { // local reports are one level deeper; see store.Bank.LocalDir
 		runs = filepath.Join(runs, "..")
 	}
 	previous := cmp.Or(string(named), r.FindPrevious(runs))
