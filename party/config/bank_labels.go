@@ -161,7 +161,7 @@ func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) 
 	}
 	f.Dates = func(values []string) ledger.DateParser { return dates.NewColumn(layout, values).Day }
 	if s.Saved != "" {
-		f.Saved = s.savedEvents
+		f.Saved = store.SavedEvents(s.Saved)
 	}
 	if isTable(labels.Data) {
 		return s.readTable(labels.Name, f)

@@ -104,7 +104,7 @@ func (o *Snapshot) oldLabels(forgotten config.Forgotten, reportMonths map[string
 // trimKept removes events from the saved copy of the outcomes if their month is in e.forgotten or
 // their account is no longer in the labels file.
 func (e *eraser) trimKept(file keptFile) error {
-	kept, events := file.read(func(keptHeader) bool { return true })
+	kept, events := file.read(func(store.OutcomesHeader) bool { return true })
 	damaged := kept.Version == 0 && store.Exists(file.path)
 	peak := kept.Peak - forgottenReports(events, e.forgotten)
 	old := isForgotten(e.forgotten)

@@ -67,7 +67,7 @@ func (o *Snapshot) HasReportIn(month store.Month) bool {
 }
 
 // minFall is the smallest drop in the number of reported accounts that raises an alarm. The drop
-// must also exceed a quarter of the highest earlier count, keptHeader.Peak.
+// must also exceed a quarter of the highest earlier count, store.OutcomesHeader.Peak.
 const minFall = 3
 
 // newSnapshot builds a snapshot from j, using the saved events in kept to make up for unreadable

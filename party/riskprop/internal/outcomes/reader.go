@@ -80,7 +80,7 @@ func (r *Reader) Read() *Snapshot {
 	}
 	forgotten, _ := r.config.Forgotten() // the monthly run reports this error
 	doubtful := err != nil || journal.Err() != nil || journal.DateErr() != nil
-	kept, events := r.kept.read(func(head keptHeader) bool {
+	kept, events := r.kept.read(func(head store.OutcomesHeader) bool {
 		return doubtful || (!journal.HasDates && !head.Undated) || head.Without != digestOf(forgotten)
 	})
 	hadDates := slices.ContainsFunc(events, ledger.Event.Dated)
@@ -132,10 +132,10 @@ func fileDigest(path string) string {
 	return fmt.Sprintf("%x", hash.Sum(nil))
 }
 
-// peakBeforeUpgrade estimates keptHeader.Peak after an upgrade from release 0.3.0, which saved no
-// copy of the outcomes. It returns the number of reports used to train the latest model, or 0 if
-// that model is from a later release. Release 0.3.0 allowed one report per account, so the result
-// is also a number of accounts.
+// peakBeforeUpgrade estimates store.OutcomesHeader.Peak after an upgrade from release 0.3.0, which
+// saved no copy of the outcomes. It returns the number of reports used to train the latest model,
+// or 0 if that model is from a later release. Release 0.3.0 allowed one report per account, so the
+// result is also a number of accounts.
 func (r *Reader) peakBeforeUpgrade() (peak int) {
 	for _, month := range slices.Insert(r.month.History(), 0, r.month) {
 		record, _ := store.ReadRecord(r.config.Store().DataDir(month)) // errors surface when the month is used

@@ -1,15 +1,12 @@
 package outcomes
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/json"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"riskprop/party/ledger"
+	"riskprop/party/store"
 )
 
 // maxWithdrawn limits how many withdrawn reports are listed. If more than this disappear, the
@@ -20,23 +17,13 @@ const maxWithdrawn = 10_000
 // withdraws a report by changing or dropping its row, so withdrawals are found by comparing o with
 // the saved copy.
 func (f keptFile) withdrawnBy(o *Snapshot) (withdrawn []ledger.Event) {
-	file, err := os.Open(f.path)
-	if err != nil {
-		return nil
-	}
-	defer file.Close()
 	old := isForgotten(o.forgotten)
-	// The file has one event per line. Decode only the reports, since most events record cleared
-	// accounts.
-	for lines := bufio.NewScanner(file); lines.Scan() && len(withdrawn) < maxWithdrawn; {
-		line := lines.Bytes()
-		start := bytes.Index(line, []byte(`{"id":`))
-		if start < 0 || !bytes.Contains(line, []byte(`"meaning":"reported"`)) {
-			continue
-		}
-		var e ledger.Event
-		if json.Unmarshal(line[start:], &e) == nil && e.Unordered && !old(e.Date) && !o.stillReported(e) {
+	for e := range store.SavedReports(f.path) {
+		if e.Unordered && !old(e.Date) && !o.stillReported(e) {
 			withdrawn = append(withdrawn, e)
+		}
+		if len(withdrawn) == maxWithdrawn {
+			break
 		}
 	}
 	return withdrawn
