@@ -7,10 +7,11 @@ import (
 )
 
 const (
-	groupMarker = ".riskprop-group-readable"
+	// GroupMarker is the file that access.sh creates in a bank's folder. Only its existence matters.
+	GroupMarker = ".riskprop-group-readable"
 
 	// groupFolder is the required mode of a group-readable folder. With this mode, new entries
-	// inherit the folder's group, and only the folder's owner can create the groupMarker file.
+	// inherit the folder's group, and only the folder's owner can create the GroupMarker file.
 	groupFolder = fs.ModeDir | fs.ModeSetgid | 0o750
 )
 
@@ -31,7 +32,7 @@ func GroupReadable(dir string) bool {
 	if info, err := os.Stat(dir); err != nil || info.Mode() != groupFolder {
 		return false
 	}
-	if _, err := os.Lstat(filepath.Join(dir, groupMarker)); err == nil {
+	if _, err := os.Lstat(filepath.Join(dir, GroupMarker)); err == nil {
 		return true
 	}
 	parent := filepath.Dir(dir)

@@ -91,7 +91,7 @@ func (c *Consortium) complete() error {
 		return err
 	}
 	names, nkeys := map[string]bool{}, map[string]string{}
-	for _, p := range c.parties() {
+	for _, p := range c.Parties() {
 		if err := schema.ValidateName(p.Name); err != nil {
 			return err
 		}
@@ -110,8 +110,8 @@ func (c *Consortium) complete() error {
 	return nil
 }
 
-// parties returns the members, the operator, and the auditor if there is one.
-func (c *Consortium) parties() []Public {
+// Parties returns the members, the operator, and the auditor if there is one.
+func (c *Consortium) Parties() []Public {
 	all := append(slices.Clone(c.Members), c.Operator)
 	if c.Auditor != nil {
 		all = append(all, *c.Auditor)
@@ -121,7 +121,7 @@ func (c *Consortium) parties() []Public {
 
 // Find returns the public details of the named party, whatever its role.
 func (c *Consortium) Find(name string) (Public, bool) {
-	for _, p := range c.parties() {
+	for _, p := range c.Parties() {
 		if p.Name == name {
 			return p, true
 		}
@@ -211,7 +211,7 @@ func (c *Consortium) Roster() *schema.Roster { return c.roster }
 // comparing by telephone: 128 bits as 8 groups of 4 hexadecimal digits.
 func (c *Consortium) Fingerprint() string {
 	parts := [][]byte{[]byte(strconv.Itoa(c.Threshold))}
-	for _, p := range c.parties() {
+	for _, p := range c.Parties() {
 		parts = append(parts, []byte(p.Role), []byte(p.Name), p.Sign[:], p.Seal[:], []byte(p.NKey))
 	}
 	return fingerprint(schema.Digest("riskprop/v1 consortium", parts...))

@@ -13,7 +13,7 @@ func (v *Invitation) startEarlier(from string) (*Invitation, error) {
 	t := v.termsBeforeRepeats(first) // a repeat's members and limits were agreed for one month only
 	// Use the latest keys, since a party refuses an edition that assigns more months to former
 	// ones.
-	parties := t.consortium().parties()
+	parties := t.consortium().Parties()
 	for i, p := range parties {
 		if latest := v.latest(p.Name); latest.Role == p.Role {
 			parties[i] = latest

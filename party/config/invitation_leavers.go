@@ -39,7 +39,7 @@ func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 			}
 		}
 	}
-	admitted := v.terms(lastMonth).consortium().parties()
+	admitted := v.terms(lastMonth).consortium().Parties()
 	for _, name := range slices.Sorted(maps.Keys(until)) {
 		p := v.newestEntry(name)
 		if !slices.ContainsFunc(admitted, func(q Public) bool { return q.Name == name || q.NKey == p.NKey }) {

@@ -33,7 +33,7 @@ func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 			continue
 		}
 		previous = c
-		parties := c.parties()
+		parties := c.Parties()
 		at := slices.IndexFunc(parties, func(q Public) bool { return q.Name == p.Name && q.Role == p.Role })
 		if at >= 0 {
 			listed = true
@@ -41,7 +41,7 @@ func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 		}
 		// An edition overrides all later months, so once one roster changes, every later one must
 		// be restated.
-		if editions == nil && slices.Equal(parties, c.parties()) {
+		if editions == nil && slices.Equal(parties, c.Parties()) {
 			continue
 		}
 		changed, err := NewConsortium(parties, c.Threshold)
@@ -62,13 +62,13 @@ func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 // member has replaced its keys.
 func (v *Invitation) withLatestKeys(month string) (*Consortium, error) {
 	c := v.terms(month).consortium()
-	parties := c.parties()
+	parties := c.Parties()
 	for i, p := range parties {
-		if latest := v.latest(p.Name); latest.Role == p.Role && !latest.sameKeys(p) {
+		if latest := v.latest(p.Name); latest.Role == p.Role && !latest.SameKeys(p) {
 			parties[i] = latest
 		}
 	}
-	if slices.Equal(parties, c.parties()) {
+	if slices.Equal(parties, c.Parties()) {
 		return nil, nil
 	}
 	return NewConsortium(parties, c.Threshold)

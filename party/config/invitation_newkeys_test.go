@@ -43,11 +43,11 @@ func TestWithKeys(t *testing.T) {
 		}
 		for i := 1; i < 9; i++ {
 			old, got := before.terms(month(i)), after.terms(month(i))
-			want := old.consortium().parties()
+			want := old.consortium().Parties()
 			if i >= from && old.has("dora") {
 				want[3] = dora
 			}
-			if c := got.consortium(); !slices.Equal(c.parties(), want) || c.Threshold != old.consortium().Threshold {
+			if c := got.consortium(); !slices.Equal(c.Parties(), want) || c.Threshold != old.consortium().Threshold {
 				t.Errorf("seed %d: %s has %s", seed, month(i), c.Marshal())
 			}
 			for name, s := range got {

@@ -96,7 +96,7 @@ func (c *comparison) ownKeys() {
 		c.warn("own_keys", "%s has different keys (%s), and join cannot know whether they were yours: "+
 			"unless you have replaced such an identity, somebody else can act as %s, so tell the other members",
 			name, listed.summary(), name)
-	case !listed.sameKeys(c.Self) && (listed != before || !c.span.Over(c.Now)):
+	case !listed.SameKeys(c.Self) && (listed != before || !c.span.Over(c.Now)):
 		c.warn("own_keys", "%s has the keys of a former identity: whoever holds that can take part as %s", name, name)
 	}
 }
@@ -115,7 +115,7 @@ func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
 		case p.Name == r.Self.Name:
 			detail := fmt.Sprintf(text, p.Name, p.summary(), "if they were never yours, tell the other members")
 			warnings = append(warnings, TermWarning{Term: "own_keys", Detail: detail})
-		case !p.sameKeys(v.latest(p.Name)):
+		case !p.SameKeys(v.latest(p.Name)):
 			detail := fmt.Sprintf(text, p.Name, p.summary(), "confirm them with "+p.Name)
 			warnings = append(warnings, TermWarning{Term: "keys", Detail: detail})
 		}
@@ -130,7 +130,7 @@ func (v *Invitation) listed() (all []Public) {
 		if s.consortium == nil {
 			continue
 		}
-		for _, p := range s.consortium.parties() {
+		for _, p := range s.consortium.Parties() {
 			if !slices.Contains(all, p) {
 				all = append(all, p)
 			}
@@ -143,7 +143,7 @@ func (v *Invitation) listed() (all []Public) {
 func (v *Invitation) unused() []Public {
 	all := v.listed()
 	for _, month := range v.months {
-		parties := v.terms(month).consortium().parties()
+		parties := v.terms(month).consortium().Parties()
 		all = slices.DeleteFunc(all, func(p Public) bool { return slices.Contains(parties, p) })
 	}
 	return all
@@ -157,19 +157,19 @@ func (v *Invitation) OtherKeys(self Public) (months []Months, unused bool) {
 		listed, found := v.terms(span.From).find(self.Name)
 		last := len(months) - 1
 		switch {
-		case !found || listed.sameKeys(self):
+		case !found || listed.SameKeys(self):
 		case last >= 0 && months[last].adjoins(span):
 			months[last].Until = span.Until
 		default:
 			months = append(months, span)
 		}
 	}
-	other := func(p Public) bool { return p.Name == self.Name && !p.sameKeys(self) }
+	other := func(p Public) bool { return p.Name == self.Name && !p.SameKeys(self) }
 	return months, slices.ContainsFunc(v.unused(), other)
 }
 
-// sameKeys reports whether p and other have the same signing and sealing keys, ignoring the login.
-func (p Public) sameKeys(other Public) bool { return p.Sign == other.Sign && p.Seal == other.Seal }
+// SameKeys reports whether p and other have the same signing and sealing keys, ignoring the login.
+func (p Public) SameKeys(other Public) bool { return p.Sign == other.Sign && p.Seal == other.Seal }
 
 // latest returns the named party's newest public file, or the zero value.
 func (v *Invitation) latest(name string) Public {

@@ -18,7 +18,7 @@ var reviewTime = time.Date(2030, time.June, 15, 0, 0, 0, 0, time.UTC)
 // one of these names, it replaces that party.
 func amendmentWith(t *testing.T, from string, p Public) Amendment {
 	t.Helper()
-	others := slices.DeleteFunc(consortiumWith(t, "alice", "bob", "charlie").parties(),
+	others := slices.DeleteFunc(consortiumWith(t, "alice", "bob", "charlie").Parties(),
 		func(other Public) bool { return other.Name == p.Name })
 	c, err := NewConsortium(append(others, p), 0)
 	if err != nil {

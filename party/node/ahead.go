@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// minReadAheadParts is the minimum number of parts that a message must have to be read ahead.
+	// MinReadAheadParts is the minimum number of parts that a message must have to be read ahead.
 	// For shorter messages, polling costs more than it saves.
-	minReadAheadParts = 16
+	MinReadAheadParts = 16
 	// pollInterval is the shortest delay between requests for a part that has not been written yet.
 	// The delay grows to 1/pollBackoff of the time for which the sender has been silent.
 	pollInterval, pollBackoff = 250 * time.Millisecond, 16
@@ -53,13 +53,13 @@ func (n *node) readAhead() {
 	n.ahead = a
 	for _, m := range n.Machine.Round().Plan().Messages {
 		parts := schema.Parts(m.Max, m.Width)
-		if !n.canRead(m) || m.Withheld || parts < minReadAheadParts {
+		if !n.canRead(m) || m.Withheld || parts < MinReadAheadParts {
 			continue
 		}
 		d := &download{next: n.partSlot(m, 0), end: schema.Part(parts), done: make(chan struct{})}
 		a.downloads[d.next] = d
-		if schema.Parts(m.Min, m.Width) < minReadAheadParts {
-			d.threshold = minReadAheadParts - 1
+		if schema.Parts(m.Min, m.Width) < MinReadAheadParts {
+			d.threshold = MinReadAheadParts - 1
 		}
 		for n.cache[d.next].data != nil {
 			d.next.Part++

@@ -53,7 +53,7 @@ func (n *node) lookup(first schema.Slot) error {
 			// Cache the contents of parts that this party will read back. The machine also keeps a
 			// copy, so to save memory, cache only the start of a long message and let readAhead
 			// fetch the rest.
-			if (slot.To == slot.From || slot.To == schema.All) && slot.Part < minReadAheadParts {
+			if (slot.To == slot.From || slot.To == schema.All) && slot.Part < MinReadAheadParts {
 				part.data = data
 			}
 			n.cache[slot] = part

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// diskReserve is the free space, in bytes, that a spool leaves to other files.
-	diskReserve = 512 << 20
+	// DiskReserve is the free space, in bytes, that a spool leaves to other files.
+	DiskReserve = 512 << 20
 	// watchInterval is the time between a spool's checks of the free space. To use up the reserve
 	// between two checks, a program would have to write 5 GB/s.
 	watchInterval = 100 * time.Millisecond
@@ -30,7 +30,7 @@ var freeSpace, createFile = disk.Free, createUnnamed
 // concurrent use.
 //
 // Other members decide how much there is to store, and other processes may share the disk. A spool
-// therefore takes at most half of the space above diskReserve, and discards its file as soon as
+// therefore takes at most half of the space above DiskReserve, and discards its file as soon as
 // anything else, such as a party that writes its results, begins to use the reserve.
 type spool struct {
 	dir  string
@@ -122,7 +122,7 @@ func (s *spool) close() error {
 // checkFree returns an error unless needed bytes are free in addition to the reserve.
 func (s *spool) checkFree(needed int64) error {
 	free, err := freeSpace(s.dir)
-	if err == nil && free < diskReserve+needed {
+	if err == nil && free < DiskReserve+needed {
 		return fmt.Errorf("%s has only %d MiB free: run riskprop check to see how much it needs", s.dir, free>>20)
 	}
 	return err

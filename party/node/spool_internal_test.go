@@ -15,8 +15,6 @@ import (
 	"riskprop/schema"
 )
 
-const DiskReserve = diskReserve
-
 // SimulatedDisk is a disk of a given size that all spools share. Their files are real.
 type SimulatedDisk struct {
 	mu    sync.Mutex

@@ -20,9 +20,6 @@ const (
 	maxNamed   = 20      // paths named in one finding
 )
 
-// groupMarker is the file that access.sh creates in a bank's folder. Only its existence matters.
-const groupMarker = ".riskprop-group-readable"
-
 // checkAccess warns of files that the owner of the party's folders cannot read. That user runs the
 // service, which may not need these files, so they are not a failure.
 func (c *checker) checkAccess() {
@@ -86,7 +83,7 @@ func (c *checker) accessRemedy(path, exports, passphrase string) string {
 }
 
 // unreadable returns the sorted paths of the files and folders at or below roots that the calling
-// thread may not read. It skips symbolic links, groupMarker and a file system's lost+found.
+// thread may not read. It skips symbolic links, [disk.GroupMarker] and a file system's lost+found.
 func unreadable(roots []string) (paths []string) {
 	for _, root := range roots {
 		entries := 0
@@ -98,7 +95,7 @@ func unreadable(roots []string) (paths []string) {
 				}
 			}
 			name := filepath.Base(path)
-			if errors.Is(err, fs.ErrPermission) && name != "lost+found" && name != groupMarker {
+			if errors.Is(err, fs.ErrPermission) && name != "lost+found" && name != disk.GroupMarker {
 				paths = append(paths, path)
 			}
 			if entries++; entries > maxEntries {
@@ -135,7 +132,7 @@ func (c *checker) rerunAdvice() string {
 // nor to investigators whom access.sh has given access.
 func restrict(folder string) string {
 	word := human.ShellWord(folder)
-	_, err := os.Lstat(filepath.Join(folder, groupMarker))
+	_, err := os.Lstat(filepath.Join(folder, disk.GroupMarker))
 	if err == nil || disk.GroupReadable(filepath.Dir(realPath(folder))) {
 		return "chmod 2750 " + word
 	}

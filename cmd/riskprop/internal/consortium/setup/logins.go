@@ -84,25 +84,14 @@ func (o InviteOptions) renderAccounts(u *ui.UI, previous, v *config.Invitation) 
 // text of the accountsFile. The operator may have removed it on purpose.
 func warnOfRestored(u *ui.UI, previous, next *config.Consortium, accounts []byte) {
 	accounts = commentLines.ReplaceAll(accounts, nil)
-	for _, user := range partiesOf(next) {
-		known, found := previous.Find(user.Name)
-		if found && userOf(known) == user && !bytes.Contains(accounts, []byte(user.NKey)) {
+	others := slices.DeleteFunc(next.Parties(), func(p config.Public) bool { return p == next.Operator })
+	for _, p := range slices.Insert(others, 0, next.Operator) {
+		known, found := previous.Find(p.Name)
+		if found && known.NKey == p.NKey && !bytes.Contains(accounts, []byte(p.NKey)) {
 			u.Warn("%s has no login in %s, and --accounts restores it: if it must stay out, "+
-				"remove it again before you reload the servers", user.Name, accountsFile)
+				"remove it again before you reload the servers", p.Name, accountsFile)
 		}
 	}
 }
 
 var commentLines = regexp.MustCompile(`(?m)^\s*(#|//).*`)
-
-// partiesOf returns the NATS users of the operator, the members and the auditor.
-func partiesOf(c *config.Consortium) []serverconf.User {
-	users := []serverconf.User{userOf(c.Operator)}
-	for _, member := range c.Members {
-		users = append(users, userOf(member))
-	}
-	if c.Auditor != nil {
-		users = append(users, userOf(*c.Auditor))
-	}
-	return users
-}

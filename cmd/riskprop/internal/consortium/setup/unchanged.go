@@ -106,7 +106,7 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) 
 // login does not count, since the servers admit the latest login for every month.
 func withFormerKeys(c, latest *config.Consortium) (names []string) {
 	for _, p := range c.Members {
-		if q, found := latest.Find(p.Name); found && (p.Sign != q.Sign || p.Seal != q.Seal) {
+		if q, found := latest.Find(p.Name); found && !p.SameKeys(q) {
 			names = append(names, p.Name)
 		}
 	}

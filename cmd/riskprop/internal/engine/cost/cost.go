@@ -2,7 +2,12 @@
 // and documents how to measure them. Sizes are in bytes.
 package cost
 
-import "cmp"
+import (
+	"cmp"
+
+	"riskprop/party/node"
+	"riskprop/schema"
+)
 
 // Parameters of a party's peak memory, measured as peak_bytes in "bench --processes --only
 // propagate --json".
@@ -23,9 +28,8 @@ const (
 
 // Parameters of message transfer in bus/jet and party/node.
 const (
-	Window     = 16 * 512 << 10 // maximum bytes in flight in each direction
-	LeastAhead = 15 * 512 << 10 // minimum message size for prefetching
-	reserve    = 512 << 20      // disk space that prefetching leaves free
+	Window     = 16 * schema.MaxRecord                           // maximum bytes in flight in each direction
+	LeastAhead = (node.MinReadAheadParts - 1) * schema.MaxRecord // minimum message size for prefetching
 	// Hidden is the maximum fraction of a download that overlaps with the upload. It is 2 - 2/x,
 	// where x is the read-ahead speedup ("x-ahead") reported by BenchmarkLink in package node.
 	Hidden = 2. / 3
@@ -73,7 +77,7 @@ func Disk(scores []int, shared, keyBits int) int64 {
 	if longest < LeastAhead {
 		return 0
 	}
-	return reserve + 2*max(round, 2*tags) // prefetching takes at most half of the space above the reserve
+	return node.DiskReserve + 2*max(round, 2*tags) // prefetching takes at most half of the space above the reserve
 }
 
 // Month estimates the peak memory of the monthly command outside the protocol rounds. Its constants
