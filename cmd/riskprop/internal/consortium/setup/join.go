@@ -170,7 +170,8 @@ func (j *joiner) review(ctx context.Context) error {
 // withoutSettings returns the warnings among the lines from [config.Invitation.Changes], followed
 // by a note on how to see the other lines.
 func withoutSettings(changes []string) []string {
-	warnings := slices.DeleteFunc(changes, func(line string) bool { return !strings.HasPrefix(line, "  ! ") })
+	isSetting := func(line string) bool { return !strings.HasPrefix(line, config.ChangeWarning) }
+	warnings := slices.DeleteFunc(changes, isSetting)
 	return append(warnings, "The invitation file has every setting, and riskprop join shows them to each party.")
 }
 
