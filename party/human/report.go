@@ -49,14 +49,17 @@ func Listed(items, limit int) int {
 	return min(items, limit)
 }
 
-// Shorten joins the first 20 names and summarizes any others as "and N more".
-func Shorten(names []string) string {
-	const most = 20
-	if len(names) <= most {
-		return strings.Join(names, ", ")
+// Abridge returns the first limit items. If there are more, it appends their number, formatted
+// with rest, such as "and %d more". It does not modify items.
+func Abridge(items []string, limit int, rest string) []string {
+	if len(items) <= limit {
+		return items
 	}
-	return fmt.Sprintf("%s, and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	return append(items[:limit:limit], fmt.Sprintf(rest, len(items)-limit))
 }
+
+// Shorten joins the first 20 names and summarizes any others as "and N more".
+func Shorten(names []string) string { return strings.Join(Abridge(names, 20, "and %d more"), ", ") }
 
 // Timestamp formats t in UTC. The zero time gives "an unknown time".
 func Timestamp(t time.Time) string {

@@ -1,12 +1,24 @@
 package human
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // TestListed checks that a list shows its last item instead of ending in "and 1 more".
 func TestListed(t *testing.T) {
 	for payers, want := range map[int]int{0: 0, 5: 5, 6: 6, 7: 5} {
 		if got := Listed(payers, 5); got != want {
 			t.Errorf("%d of %d payers are listed, not %d", got, payers, want)
+		}
+	}
+}
+
+func TestAbridge(t *testing.T) {
+	items := []string{"a", "b", "c"}
+	for limit, want := range []string{"3 more", "a,2 more", "a,b,1 more", "a,b,c", "a,b,c"} {
+		if got := strings.Join(Abridge(items, limit, "%d more"), ","); got != want {
+			t.Errorf("limit %d: %q, want %q", limit, got, want)
 		}
 	}
 }

@@ -15,10 +15,7 @@ import (
 	"riskprop/party/human"
 )
 
-const (
-	maxEntries = 100_000 // entries examined below one path; a configuration may lie in a large home folder
-	maxNamed   = 20      // paths named in one finding
-)
+const maxEntries = 100_000 // entries examined below one path; a configuration may lie in a large home folder
 
 // checkAccess warns of files that the owner of the party's folders cannot read. That user runs the
 // service, which may not need these files, so they are not a failure.
@@ -47,11 +44,7 @@ func (c *checker) checkAccess() {
 		}
 	}
 	for _, remedy := range slices.Sorted(maps.Keys(byRemedy)) {
-		names := byRemedy[remedy]
-		if more := len(names) - maxNamed; more > 0 {
-			names = append(names[:maxNamed], fmt.Sprintf("and %d more", more))
-		}
-		c.warn("access", remedy, "the user %s cannot read %s", o.Name, human.Uncut(strings.Join(names, ", ")))
+		c.warn("access", remedy, "the user %s cannot read %s", o.Name, human.Uncut(human.Shorten(byRemedy[remedy])))
 	}
 }
 
