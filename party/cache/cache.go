@@ -28,9 +28,6 @@ type Reader struct {
 	Failed func(error)
 }
 
-// Dir returns the cache directory for a bank's data directory.
-func Dir(data string) string { return store.CacheDir(data) }
-
 // Ledger is like [ledger.Files.Read], but uses the cache if rules.Compact and rules.Reconcile are
 // set. Protocol 4 does not set Reconcile. Writing to the cache also requires rules.Itemize, but
 // reading from it does not.
@@ -59,7 +56,7 @@ func (r Reader) ledgerEntry(f ledger.Files, t readArgs) entry {
 		r.Dir = ""
 	}
 	text := fmt.Sprintf("%q %q %q %v", t.bank, t.banks, t.rules.LeaveOut, t.rules.Itemized().WithHubLimit(0))
-	return r.entry("ledger", text, f.Accounts, f.Transactions, f.Margin)
+	return r.entry(store.CachedLedger, text, f.Accounts, f.Transactions, f.Margin)
 }
 
 // Features calls [learn.Read], bypassing the cache.
@@ -98,7 +95,7 @@ type month struct {
 }
 
 func (r Reader) month(f ledger.Files, bank string) month {
-	return month{r.entry("features", bank, f.Accounts, f.Transactions), f, bank}
+	return month{r.entry(store.CachedFeatures, bank, f.Accounts, f.Transactions), f, bank}
 }
 
 func (m month) unloaded(ctx context.Context, features *learn.Features) *learn.Features {

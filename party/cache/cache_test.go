@@ -44,7 +44,7 @@ type folder struct {
 func newFolder(t *testing.T, month int) *folder {
 	const size = 60
 	f := &folder{data: t.TempDir()}
-	f.Reader = Reader{Dir(f.data), true, func(string, int) { f.parsed = true }, func(error) { f.failures++ }}
+	f.Reader = Reader{store.CacheDir(f.data), true, func(string, int) { f.parsed = true }, func(error) { f.failures++ }}
 	random := rand.New(rand.NewPCG(uint64(month), 0))
 	accounts := []byte("id,risk_score,own_funds\n")
 	for i := range size {
@@ -93,7 +93,7 @@ func TestLedgerCacheInvalidation(t *testing.T) {
 		{"the margin", func() { f.edit(store.MarginFile, "x,", "y,") }},
 		{"a rule", func() { rules.MinAmount = fixed.Units(100_000) }},
 		{"the banks", func() { banks = banks[:1] }},
-		{"damage", func() { f.edit(filepath.Join(Dir(""), "ledger"), "a59", "a60") }},
+		{"damage", func() { f.edit(filepath.Join(store.CacheDir(""), "ledger"), "a59", "a60") }},
 		{"deletion", func() { check(os.RemoveAll(f.Dir)) }},
 	} {
 		step.change()
@@ -126,7 +126,7 @@ func TestWritingIsOptional(t *testing.T) {
 		t.Error("a reader without Write has made the folder")
 	}
 	f.Write = true
-	f.write(Dir(""), nil)
+	f.write(store.CacheDir(""), nil)
 	read()
 	check(os.Remove(f.Dir))
 	read()

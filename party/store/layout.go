@@ -22,7 +22,7 @@ var (
 	DataFiles = slices.Concat(PreparedFiles, []string{ReasonsFile, UnscaledFile})
 
 	dataLayout  = slices.Concat(layout{recordFile}, DataFiles, layout{cacheFolder})
-	cacheLayout = layout{"ledger", "features"}
+	cacheLayout = layout{CachedLedger, CachedFeatures}
 	runLayout   = layout{RunFile, checksumsFile, originalOf(ScoresFile), originalOf(CasesFile), ScoresFile,
 		UnrankedFile, UnmatchedFile, FrozenFile, EarnedFile, CasesFile, GraphFile, ReportFile}
 	localLayout = layout{RunFile, checksumsFile, originalOf(localScores), originalOf(localCases), localScores,

@@ -21,6 +21,12 @@ const (
 	cacheFolder = ".riskprop-cache"
 )
 
+// Names of the files in a [CacheDir].
+const (
+	CachedLedger   = "ledger"
+	CachedFeatures = "features"
+)
+
 // Names of the files in the results folder of a run.
 const (
 	RunFile       = "run.json"

@@ -53,7 +53,9 @@ func (f *Folders) Record(month store.Month) (step.Record, error) {
 
 // Cache returns a cache reader for the data in dir. In a dry run it is read-only.
 func (f *Folders) Cache(dir string) cache.Reader {
-	return cache.Reader{Dir: cache.Dir(dir), Write: !f.DryRun, Progress: notify.Reading(f.Hooks), Failed: f.CacheFailed}
+	return cache.Reader{
+		Dir: store.CacheDir(dir), Write: !f.DryRun, Progress: notify.Reading(f.Hooks), Failed: f.CacheFailed,
+	}
 }
 
 // LabelPaths returns the paths of the bank's labels file and of the saved copy of its outcomes, for
