@@ -186,10 +186,13 @@ func noResponders(err error) bool {
 	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrNoStreamResponse)
 }
 
+// ErrNoResponse is wrapped by the error of a request that no stream on a running server answers.
+var ErrNoResponse = errors.New("the server is up")
+
 // errNoResponse adds advice to a "no responders" error. The message refers to the log by the string
 // what, such as "the log" or "the log NAME".
 func errNoResponse(what string, err error, advice string) error {
-	return fmt.Errorf("the server is up, but %s does not respond (%w): %s", what, err, advice)
+	return fmt.Errorf("%w, but %s does not respond (%w): %s", ErrNoResponse, what, err, advice)
 }
 
 // errHAAssets explains that a replicated stream or consumer was rejected because of max_ha_assets.

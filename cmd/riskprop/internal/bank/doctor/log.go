@@ -187,7 +187,7 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 				cause := fmt.Sprint(err)
 				// Shorten the error from package jet, which would repeat the finding and the
 				// remedy.
-				if strings.Contains(cause, "the server is up, but") {
+				if errors.Is(err, jet.ErrNoResponse) {
 					cause = "the server is up, but the stream is missing or unavailable"
 				}
 				l.fail("log", l.remedyFor(err, remedy),

@@ -9,9 +9,9 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
-	"riskprop/party/cache"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
+	"riskprop/party/store"
 )
 
 // Cache entries are reused by later months, do not affect results, and eventually expire.
@@ -20,7 +20,7 @@ func TestMonthlyCache(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)
 	data := func(month string) string { return "alice/data/" + month + "/alice" }
-	january := cache.Dir(data("2025-01"))
+	january := store.CacheDir(data("2025-01"))
 	l.edit("alice/config.yaml", "learn: false", "learn: true")
 	l.export("2025-01", 28, "alice")
 	l.export("2025-02", 28, "alice")
@@ -68,7 +68,7 @@ func TestMonthlyCache(t *testing.T) {
 		entries int
 	}{{"2026-02", 2}, {"2026-03", 0}} {
 		l.start("alice", step.month).ends(cli.StatusOK, "export")
-		if got, n := explain(), len(l.files(cache.Dir(data("2025-02")))); got != want || n != step.entries {
+		if got, n := explain(), len(l.files(store.CacheDir(data("2025-02")))); got != want || n != step.entries {
 			t.Errorf("in %s, February has %d entries, and explain says\n%s\nwant\n%s", step.month, n, got, want)
 		}
 	}
