@@ -43,6 +43,7 @@
 //
 //   - [riskprop/party/export] converts a bank's exported tables in a child process.
 //   - [riskprop/party/ledger/tabular] and [riskprop/party/dates] parse tables and dates.
+//   - [riskprop/party/ledger/warning] defines the warnings about them, and which may be logged.
 //   - [riskprop/party/learn] computes initial scores from a model of past reports.
 //   - [riskprop/party/cache] keeps parsed ledgers and training features.
 //   - [riskprop/party/store] knows the names and formats of the files that a bank keeps.
@@ -70,8 +71,8 @@
 //     [riskprop/party/parallel] spreads loops over the processors.
 //   - [riskprop/party/partytest], [riskprop/party/partytest/testbed],
 //     [riskprop/party/partytest/long], [riskprop/party/partytest/hermetic], [riskprop/bus/bustest],
-//     [riskprop/bus/linktest], [riskprop/bus/serverconf/servertest] and
-//     [riskprop/crypto/paillier/pailliertest] support tests.
+//     [riskprop/bus/linktest], [riskprop/bus/serverconf/servertest],
+//     [riskprop/party/ledger/ledgertest] and [riskprop/crypto/paillier/pailliertest] support tests.
 //
 // # Terms
 //

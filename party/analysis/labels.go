@@ -63,13 +63,11 @@ func (r *Result) ReadLabels() (err error) {
 	return err
 }
 
-// SetLabels sets r.Labels by calling read with r's ledger. r must come from [Read]. It is exported
-// for riskprop's own commands.
+// SetLabels sets r.Labels by calling read with r's ledger. r must come from [Read].
 func (r *Result) SetLabels(read func(*ledger.Ledger) ledger.Labels) { r.Labels = read(r.ledger) }
 
 // Concerns returns a function that reports whether an account's labels can affect r. That is the
-// case if the account is in the data or was an alert in a run loaded by [Result.ReadHistory]. It is
-// exported for riskprop's own commands.
+// case if the account is in the data or was an alert in a run loaded by [Result.ReadHistory].
 func (r *Result) Concerns() func(id string) bool {
 	alerts := make(map[string]bool)
 	for _, run := range r.history {

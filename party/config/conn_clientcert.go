@@ -9,7 +9,7 @@ import (
 )
 
 // ClientCertificate loads the configured TLS client certificate, falling back to the one that the
-// nats CLI would use. It returns nil if there is none. It is exported for riskprop's own commands.
+// nats CLI would use. It returns nil if there is none.
 func (p *Party) ClientCertificate() (*tls.Certificate, error) {
 	if p.CertFile != "" {
 		return readKeyPair("cert_file", p.CertFile, "key_file", p.KeyFile)

@@ -192,7 +192,7 @@ func jwtLogin(jwt, seed natsSetting) (ServerLogin, error) {
 }
 
 // IgnoredSettings returns warnings about nats CLI settings in the environment that the party does
-// not use. It is exported for riskprop's own commands.
+// not use.
 func (p *Party) IgnoredSettings() (warnings []string) {
 	if len(p.Servers) == 0 { // the party has not joined yet
 		return nil

@@ -51,7 +51,7 @@ func (m *yamlMap) login(p *Party) {
 
 // ServerLogin returns the configured NATS credentials. If there are none and p.SharedAccount is
 // set, it falls back to the nats CLI's environment variables or context. nkey is the public NATS
-// key of the party's identity. The method is exported for riskprop's own commands.
+// key of the party's identity.
 func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	switch {
 	case p.JWT != "" || p.Creds != "":

@@ -23,8 +23,7 @@ type MonthlyAbsence struct {
 	needs string // changes to the terms required to allow PossibleSpare absences
 }
 
-// Absences returns the rules on absent members for all months, in chronological order. It is
-// exported for riskprop's own commands.
+// Absences returns the rules on absent members for all months, in chronological order.
 func (v *Invitation) Absences() []MonthlyAbsence {
 	spans, all := bySpan(v, terms.absence)
 	for i := range all {

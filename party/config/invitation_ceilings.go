@@ -37,7 +37,7 @@ func (m *yamlMap) ceilings(s *Session) {
 }
 
 // CheckCeilings returns an error if the session has ceilings and they omit a member of c or name a
-// non-member. Absent banks count as members. The method is exported for riskprop's own commands.
+// non-member. Absent banks count as members.
 func (s *Session) CheckCeilings(c *Consortium) error {
 	const hint = "; when the members change, run invite with both their public files and --session"
 	members := slices.Concat(c.roster.Names(), c.Absent)
@@ -64,7 +64,7 @@ func (s *Session) ceiling(bank string) int {
 }
 
 // CheckAccounts returns an error if accounts exceeds the bank's max_accounts limit, and a warning
-// if accounts is near that limit. It is exported for riskprop's own commands.
+// if accounts is near that limit.
 func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, err error) {
 	limit := s.ceiling(bank)
 	text := fmt.Sprintf("%s has %d accounts, and the session's max_accounts is %d", bank, accounts, limit)
@@ -96,8 +96,7 @@ type Ceiling struct {
 }
 
 // Ceilings returns the per-member ceilings for each range of months, in order. A range without
-// ceilings is included only if it sets alert_share or open_share. It is exported for riskprop's own
-// commands.
+// ceilings is included only if it sets alert_share or open_share.
 func (v *Invitation) Ceilings() []MonthlyCeilings {
 	all := []MonthlyCeilings{}
 	spans, banks := bySpan(v, terms.ceilings)

@@ -11,7 +11,7 @@ import (
 
 // MonthOf returns the month to which a session ID belongs, or "" if it is unknown. If the ID could
 // refer to several months, MonthOf picks the month for which an edition of v uses that ID. v may be
-// nil. The method is exported for riskprop's own commands.
+// nil.
 func (v *Invitation) MonthOf(session string) string {
 	var candidates []string // months that appear in the ID; a template's ID must contain its month
 	for end := len(lastMonth); end <= len(session); end++ {
@@ -45,7 +45,7 @@ func (c *Consortium) Invited(session string) *Consortium {
 }
 
 // History returns the distinct terms that successive editions have set for the given month, newest
-// first. It is exported for riskprop's own commands.
+// first.
 func (v *Invitation) History(month string) (history []Terms) {
 	past := Invitation{sections: slices.Clone(v.sections), months: v.months}
 	for edition := len(v.months); edition > 0; edition-- {
@@ -63,7 +63,7 @@ func (v *Invitation) History(month string) (history []Terms) {
 }
 
 // EarlierRuns returns the IDs of the month's runs before the given session, oldest first. It
-// returns nil if the session is not a repeat run. It is exported for riskprop's own commands.
+// returns nil if the session is not a repeat run.
 func (v *Invitation) EarlierRuns(month, session string) []string {
 	repeats := v.repeats(month)
 	repeat, found := repeats[session]
@@ -89,7 +89,7 @@ func (v *Invitation) HasThreshold(c *Consortium) bool {
 }
 
 // ID returns a digest of the first edition, which serves as a stable identifier of the consortium
-// across later editions. It is exported for riskprop's own commands.
+// across later editions.
 func (v *Invitation) ID() string {
 	var parts [][]byte
 	for _, s := range v.sections {

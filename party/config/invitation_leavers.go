@@ -17,7 +17,7 @@ type Leaver struct {
 
 // Leavers returns the banks that are not in [Invitation.Consortium] but still need a login for an
 // open month. A month stays open until its deadline or, if it has none, for a year after it ends. v
-// may be nil. Leavers is exported for riskprop's own commands.
+// may be nil.
 func (v *Invitation) Leavers(now time.Time) (leavers []Leaver) {
 	if v == nil {
 		return nil

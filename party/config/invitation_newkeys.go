@@ -13,7 +13,7 @@ import (
 
 // WithKeys returns a copy of v in which p replaces the public file of the party with the same name
 // and role. Other terms are unchanged. The parameter from is the first month affected, and defaults
-// to the current month. WithKeys is exported for riskprop's own commands.
+// to the current month.
 func (v *Invitation) WithKeys(p Public, from string) (*Invitation, error) {
 	from = cmp.Or(from, dates.Month(time.Now()))
 	if !dates.IsMonth(from) {

@@ -151,7 +151,6 @@ func (v *Invitation) unused() []Public {
 
 // OtherKeys returns the months in which self.Name is listed with signing or sealing keys other than
 // those in self. The boolean reports whether v also lists such keys that apply to no month.
-// OtherKeys is exported for riskprop's own commands.
 func (v *Invitation) OtherKeys(self Public) (months []Months, unused bool) {
 	for _, span := range v.spans() {
 		listed, found := v.terms(span.From).find(self.Name)

@@ -65,8 +65,7 @@ type MonthlyThreshold struct {
 }
 
 // Thresholds returns the members and threshold for each range of months, oldest first. A threshold
-// in the session template overrides the one in the consortium file. Thresholds is exported for
-// riskprop's own commands.
+// in the session template overrides the one in the consortium file.
 func (v *Invitation) Thresholds() []MonthlyThreshold {
 	spans, all := bySpan(v, func(t terms) MonthlyThreshold {
 		return MonthlyThreshold{Threshold: int(t.manifest().Threshold), Members: t.consortium().roster.Names()}

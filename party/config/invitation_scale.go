@@ -27,7 +27,7 @@ func (m *yamlMap) meanScore(s *Session) {
 
 // ScaleWarnings warns if the mean of the initial scores that l sends to other banks is not close to
 // s.MeanScore, when that is set. It assumes that a score of 1 marks a reported account and may have
-// replaced any scaled score from 0 to 1. ScaleWarnings is exported for riskprop's own commands.
+// replaced any scaled score from 0 to 1.
 func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
 	var sum, reported float64
 	for _, a := range l.Accounts {

@@ -9,8 +9,7 @@ import (
 	"riskprop/schema"
 )
 
-// Store returns the store that manages the party's files. It is exported for riskprop's own
-// commands, and its result may change in any release.
+// Store returns the store that manages the party's files.
 func (p *Party) Store() store.Bank {
 	return store.Bank{Name: p.Name, Data: p.Data, LiteralMonths: p.literalMonths, Scores: p.Scores, State: p.State}
 }

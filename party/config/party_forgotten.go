@@ -54,8 +54,7 @@ func (f Forgotten) Marshal() []byte {
 	return append(text, '\n')
 }
 
-// Forgotten reads [store.Bank.ForgottenFile], returning an empty set if it does not exist. It is
-// exported for riskprop's own commands.
+// Forgotten reads [store.Bank.ForgottenFile], returning an empty set if it does not exist.
 func (p *Party) Forgotten() (Forgotten, error) {
 	text, err := ReadFile(p.Store().ForgottenFile(), fileLimits.bytes)
 	if errors.Is(err, fs.ErrNotExist) {

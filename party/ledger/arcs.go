@@ -72,8 +72,7 @@ func (l *Ledger) ArcsOf(m Matching, from, to int) iter.Seq[Arc] {
 }
 
 // Amount returns the amount of entry i of a compact ledger. The second result is false if the entry
-// is marked LeftOut. Unlike [Ledger.Entry], it does not look up bank names or account ids. It is
-// exported for riskprop's own commands.
+// is marked LeftOut. Unlike [Ledger.Entry], it does not look up bank names or account ids.
 func (l *Ledger) Amount(i int) (amount float64, counts bool) {
 	exact := fixed.Units(l.graph.amounts[i])
 	if l.graph.amounts[i] >= isLarge {

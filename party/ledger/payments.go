@@ -68,7 +68,7 @@ func (f Files) Payments(bank string) (*Payments, error) {
 // TakePayments returns l.Payments and sets that field to nil. The rows and account order match
 // those of [Files.Payments]. If TakePayments cannot guarantee this, it returns nil and the caller
 // must reread the files. l must have been read with [Rules.Itemize] from files in the format that
-// riskprop prepare writes. TakePayments is exported for riskprop's own commands.
+// riskprop prepare writes.
 func (l *Ledger) TakePayments() *Payments {
 	p := l.Payments
 	l.Payments = nil

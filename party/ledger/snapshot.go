@@ -14,7 +14,7 @@ import (
 // Snapshot writes l to c or, if c is reading, restores l from it. f gives the ledger's source
 // files, which may have moved since the snapshot was written. For writing, l must be compact and
 // have been read with [Rules.Itemize]. For restoring, l must be zero except for l.Rules, and the
-// payments are restored only if Itemize is set. Snapshot is exported for riskprop's own commands.
+// payments are restored only if Itemize is set.
 func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
 	// Store the digest to avoid recomputing it on each load; hashing cannot be parallelized.
 	if c.Reading() {

@@ -16,8 +16,7 @@ import (
 	"riskprop/party/store"
 )
 
-// Erasure lists the files that [Forget] deletes and keeps at a bank. It contains no account ids. It
-// is exported for riskprop's own commands.
+// Erasure lists the files that [Forget] deletes and keeps at a bank. It contains no account ids.
 type Erasure struct {
 	Forgotten config.Forgotten `json:"forgotten"` // months forgotten now or earlier
 	Deleted   []ErasedPath     `json:"deleted"`
@@ -57,7 +56,7 @@ type RemainingPath struct {
 // Forget deletes the files that riskprop wrote at a bank for the given months, or only lists them
 // if dryRun is set. It skips months on hold, and fails if the bank has yet to finish one of the
 // months. It marks the months as forgotten before deleting, so that they never run again and a
-// later call can complete an interrupted deletion. It is exported for riskprop's own commands.
+// later call can complete an interrupted deletion.
 func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, error) {
 	earlier, err := c.Forgotten()
 	if err != nil {

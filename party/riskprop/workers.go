@@ -17,7 +17,7 @@ func Work(ctx context.Context, server config.Workers, hooks Hooks) error {
 }
 
 // FindWorkers connects to the workers' server as a party would, and returns the names of the
-// available workers. One of them computes a test job. It is exported for riskprop's own commands.
+// available workers. One of them computes a test job.
 func FindWorkers(ctx context.Context, server config.Workers, hooks Hooks) ([]string, error) {
 	return workers.Find(ctx, server, "probe", hooks)
 }
