@@ -13,6 +13,7 @@ import (
 	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // interpolateRat interpolates shares at 0 over the rationals. It serves as an independent reference

@@ -4,6 +4,8 @@ import (
 	"math/bits"
 	"slices"
 	"testing"
+
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // Subsets must agree with a brute-force enumeration of bit masks.
