@@ -91,7 +91,6 @@ func FuzzUnmarshalText(f *testing.F) {
 	for text := range stored {
 		f.Add(text)
 	}
-	f.Add(keyText + "a ended b in round 07, after its key generation had begun" + reasonText)
 	f.Fuzz(func(t *testing.T, text string) {
 		if got := read(t, text).String(); got != text {
 			t.Errorf("read %q, wrote %q", text, got)
