@@ -55,7 +55,7 @@ func (b book) name(bank int) string {
 // open adds an account to bank. Account numbers start at 1; score is in thousandths and must be
 // below 1000.
 func (b book) open(bank, number, score int) account {
-	a := account{bank, AccountID(b[bank].Bank, number)}
+	a := account{bank, accountID(b[bank].Bank, number)}
 	b[bank].Accounts = fmt.Appendf(b[bank].Accounts, "%s,0.%03d\n", a.id, score)
 	return a
 }
@@ -89,8 +89,8 @@ func appendEuros(line []byte, cents int) []byte {
 	return append(line, strconv.Itoa(100 + cents%100)[1:]...)
 }
 
-// AccountID returns the ID for a bank name and account number, such as NL-ALICE-0017.
-func AccountID(bank string, number int) string {
+// accountID returns the ID for a bank name and account number, such as NL-ALICE-0017.
+func accountID(bank string, number int) string {
 	return fmt.Sprintf("NL-%s-%04d", strings.ToUpper(bank), number)
 }
 

@@ -100,7 +100,7 @@ func (n *Network) namedAccounts(b book) []account {
 	accounts, numbers := make([]account, len(n.accounts)), make([]int, len(n.banks)+1)
 	for i, a := range n.accounts {
 		numbers[a.bank]++
-		accounts[i] = account{a.bank, AccountID(b.name(a.bank), numbers[a.bank])}
+		accounts[i] = account{a.bank, accountID(b.name(a.bank), numbers[a.bank])}
 	}
 	return accounts
 }

@@ -115,7 +115,7 @@ func TestLaunderingCycleStandsOut(t *testing.T) {
 		hidden := map[int]stage{alice: stages[3], bob: stages[1], charlie: stages[2]}[i]
 		var want, got []string
 		for _, number := range hidden.numbers {
-			want = append(want, AccountID(r.Bank, number))
+			want = append(want, accountID(r.Bank, number))
 		}
 		for _, s := range r.Scores[:len(want)] {
 			got = append(got, s.ID)

@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// Soon is how long before a certificate's expiry [Use.Check] starts warning that it must be
+// soon is how long before a certificate's expiry [Use.Check] starts warning that it must be
 // renewed.
-const Soon = 14 * 24 * time.Hour
+const soon = 14 * 24 * time.Hour
 
 // ErrUseless means that a server cannot use its certificate.
 var ErrUseless = errors.New("unusable certificate")
@@ -51,7 +51,7 @@ func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err err
 		warnings = append(warnings, fmt.Sprintf("it does not chain to a CA that this machine trusts (%v): %s, "+
 			"or give all parties the CA's certificate (ca)", err, chain))
 	}
-	if leaf.NotAfter.Sub(now) < Soon {
+	if leaf.NotAfter.Sub(now) < soon {
 		warnings = append(warnings,
 			fmt.Sprintf("it expires at %s: renew it, then send SIGHUP to the server", date(leaf.NotAfter)))
 	}

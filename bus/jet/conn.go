@@ -33,14 +33,14 @@ const (
 // Conn is a connection to a server.
 type Conn = nats.Conn
 
-// Options returns the connection options that this package relies on. The caller adds addresses,
+// options returns the connection options that this package relies on. The caller adds addresses,
 // keys and certificates. handlers are called for asynchronous errors, and when the connection is
 // lost.
 //
 // The connection reconnects indefinitely. It does not buffer messages while disconnected, because
 // requests are retried and the duplicates would pile up. Its reply subjects start with
 // InboxPrefix(name), so that the server can grant access to them per party.
-func Options(name string, handlers ...func(error)) []nats.Option {
+func options(name string, handlers ...func(error)) []nats.Option {
 	report := func(err error) {
 		for _, h := range handlers {
 			h(err)
@@ -78,12 +78,12 @@ type InProcess interface {
 	InProcessConn() (net.Conn, error)
 }
 
-// ConnectInProcess returns a connection to a server in this process. It uses Options.
+// ConnectInProcess returns a connection to a server in this process. It uses [options].
 func ConnectInProcess(s InProcess, name string, handlers ...func(error)) (*nats.Conn, error) {
 	if err := checkToken("connection", name); err != nil {
 		return nil, err
 	}
-	nc, err := nats.Connect("", append(Options(name, handlers...), nats.InProcessServer(s))...)
+	nc, err := nats.Connect("", append(options(name, handlers...), nats.InProcessServer(s))...)
 	if err != nil {
 		return nil, fmt.Errorf("connect %s to the server in this process: %w", name, err)
 	}

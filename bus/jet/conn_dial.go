@@ -94,7 +94,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		return nil, err
 	}
 	d := &dialer{ctx: ctx, scheme: scheme, servers: servers, credentials: c}
-	options := append(Options(c.Name, handlers...),
+	options := append(options(c.Name, handlers...),
 		nats.Timeout(dialTimeout),
 		nats.SetCustomDialer(d),
 		closeWhenIdle,

@@ -47,8 +47,8 @@ func (o *Outages) Met(err error) {
 	o.present.Err = err
 }
 
-// Over ends the current outage. Call it when the log responds, even with an error.
-func (o *Outages) Over() {
+// over ends the current outage. Call it when the log responds, even with an error.
+func (o *Outages) over() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.present = Outage{}

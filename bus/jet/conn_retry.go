@@ -120,7 +120,7 @@ func (l *Log) retry(
 		}, subjects...)
 		if err == nil || !transient(err) {
 			release(size, true)
-			l.outages.Over()
+			l.outages.over()
 			return err
 		}
 		timedOut := errors.Is(err, context.DeadlineExceeded)

@@ -197,7 +197,7 @@ type Log struct {
 var _ bus.Log = (*Log)(nil)
 
 // New returns a handle that uses nc, which must be connected. Unless cfg.Borrowed is set, nc must
-// have been created with [Options], and New wraps nc's error handler with its own. New does not
+// have been created with [options], and New wraps nc's error handler with its own. New does not
 // check that the streams exist; see [Prepare].
 //
 // The caller closes nc. After that, Append, Get and Tail return an error that wraps bus.ErrClosed.

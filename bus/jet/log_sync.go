@@ -68,7 +68,7 @@ func (r *reader) reset(ctx context.Context) error {
 	if r.end, err = r.endAfterReset(ctx, before, info); err != nil {
 		return err
 	}
-	l.outages.Over()
+	l.outages.over()
 	l.lastReceived.Store(new(time.Now()))
 	l.recordCluster(info.Cluster)
 	if info.Cluster != nil {

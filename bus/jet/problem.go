@@ -151,7 +151,7 @@ func translate(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrConnectionDraining):
 		return errClosed
-	case errors.Is(err, nats.ErrReconnectBufExceeded): // connections made with [Options] have no reconnect buffer
+	case errors.Is(err, nats.ErrReconnectBufExceeded): // connections made with [options] have no reconnect buffer
 		return errDisconnected
 	case errors.Is(err, nats.ErrMaxPayload):
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)

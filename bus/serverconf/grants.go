@@ -6,10 +6,10 @@ import (
 	"riskprop/bus/jet"
 )
 
-// Grants lists the subjects in the [Owner] account that a member, the auditor or the viewer may
+// grants lists the subjects in the [Owner] account that a member, the auditor or the viewer may
 // use. The subjects have a wildcard in place of the log name, so they cover all of the consortium's
 // logs.
-type Grants struct {
+type grants struct {
 	Services []string // subjects to which the user may publish requests and records
 	Streams  []string // subjects to which the user may subscribe
 }
@@ -25,11 +25,11 @@ const (
 // grants returns the subjects that u may use. Members and the auditor can read broadcast records
 // and use their own consumer. A member can also publish under its own name and read the records
 // that it sent or received. The viewer can only list and describe streams and consumers.
-func (c Config) grants(u User) Grants {
+func (c Config) grants(u User) grants {
 	if u == c.viewer() && c.Viewer != "" {
 		return viewerGrants()
 	}
-	g := Grants{
+	g := grants{
 		Services: []string{
 			jet.DefaultAPIPrefix + ".CONSUMER.RESET.*." + u.Name,
 			"$JS.FC.*." + u.Name + ".*",
@@ -53,8 +53,8 @@ func (c Config) grants(u User) Grants {
 
 func (c Config) viewer() User { return User{Name: "viewer", NKey: c.Viewer} }
 
-func viewerGrants() Grants {
-	var g Grants
+func viewerGrants() grants {
+	var g grants
 	for _, call := range []string{
 		"STREAM.NAMES", "STREAM.LIST", "STREAM.INFO.*", "CONSUMER.NAMES.*", "CONSUMER.LIST.*", "CONSUMER.INFO.*.*",
 	} {
@@ -93,7 +93,7 @@ func localSubject(service string) string {
 }
 
 // publish returns the subjects to which a user with these grants may publish.
-func (g Grants) publish() []string {
+func (g grants) publish() []string {
 	var subjects []string
 	for _, s := range g.Services {
 		subjects = append(subjects, localSubject(s))
@@ -102,7 +102,7 @@ func (g Grants) publish() []string {
 }
 
 // subscribe returns the subjects to which a user with these grants may subscribe.
-func (g Grants) subscribe(u User) []string {
+func (g grants) subscribe(u User) []string {
 	return append([]string{jet.InboxPrefix(u.Name) + ".>"}, g.Streams...)
 }
 

@@ -39,9 +39,9 @@ import (
 	"hash"
 )
 
-// Overhead is the number of bytes that sealing adds to a plaintext: the synthetic initialization
+// overhead is the number of bytes that sealing adds to a plaintext: the synthetic initialization
 // vector and the GCM tag.
-const Overhead = sha256.Size + 16
+const overhead = sha256.Size + 16
 
 // ErrOpen is returned by [Pair.Open] if a sealed message was altered, or was sealed with a
 // different shared secret or context.
@@ -105,7 +105,7 @@ func (Pair) Format(f fmt.State, _ rune) { fmt.Fprint(f, "seal.Pair") }
 // sender from the recipient.
 func (p *Pair) Seal(plaintext []byte, context ...[]byte) []byte {
 	vector := p.syntheticIV(plaintext, context)
-	out := make([]byte, sha256.Size, len(plaintext)+Overhead)
+	out := make([]byte, sha256.Size, len(plaintext)+overhead)
 	copy(out, vector[:])
 	return p.aead(vector, context).Seal(out, make([]byte, 12), plaintext, nil)
 }
@@ -113,7 +113,7 @@ func (p *Pair) Seal(plaintext []byte, context ...[]byte) []byte {
 // Open decrypts a box that either party of the pair sealed with the same context. It returns
 // [ErrOpen] for any other input.
 func (p *Pair) Open(box []byte, context ...[]byte) ([]byte, error) {
-	if len(box) < Overhead {
+	if len(box) < overhead {
 		return nil, ErrOpen
 	}
 	vector := [32]byte(box[:sha256.Size])

@@ -39,8 +39,8 @@ func TestOpenInvertsSeal(t *testing.T) {
 		pairs := rapid.SampledFrom(ends).Draw(t, "pair")
 		text, context := texts.Draw(t, "text"), contexts.Draw(t, "context")
 		box := pairs[0].Seal(text, context...)
-		if len(box) != len(text)+Overhead {
-			t.Fatalf("%d bytes give a box of %d bytes, want %d more", len(text), len(box), Overhead)
+		if len(box) != len(text)+overhead {
+			t.Fatalf("%d bytes give a box of %d bytes, want %d more", len(text), len(box), overhead)
 		}
 		if again := pairs[0].Seal(text, context...); !bytes.Equal(box, again) {
 			t.Fatal("sealing the same plaintext twice gave two different boxes")
@@ -306,7 +306,7 @@ func unhex(t testing.TB, text string) []byte {
 
 func BenchmarkSeal(b *testing.B) {
 	p := pair(b, "alice", "bob")
-	text := make([]byte, 512<<10-Overhead)
+	text := make([]byte, 512<<10-overhead)
 	b.SetBytes(int64(len(text)))
 	for b.Loop() {
 		p.Seal(text, []byte("slot"), []byte("seen"))

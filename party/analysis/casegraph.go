@@ -50,7 +50,7 @@ func (c *Case) chooseBoxes(all []Contact, inHeadline endpoints) []Contact {
 		switch {
 		case p.Own.isKnownRisk():
 			known = append(known, p.Endpoint)
-		case p.Joins():
+		case p.joins():
 			joining = append(joining, p.Endpoint)
 		case p.Own.isFlagged(), p.Ask, !p.routine() && p.Flow().Amount >= minorContact*turnover:
 			others = append(others, p.Endpoint)

@@ -50,8 +50,8 @@ type Contact struct {
 	AskRank int
 }
 
-// Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
-func (c Contact) Common() bool { return c.inEachRole(c.Payer.Common, c.Payee.Common) }
+// common reports whether the contact is an employer, a shop or the like; see [cases.Party].
+func (c Contact) common() bool { return c.inEachRole(c.Payer.Common, c.Payee.Common) }
 
 // routine reports whether the contact's amounts are unremarkable; see [cases.Party.Routine].
 func (c Contact) routine() bool { return c.inEachRole(c.Payer.Routine, c.Payee.Routine) }
@@ -62,8 +62,8 @@ func (c Contact) inEachRole(asPayer, asPayee bool) bool {
 	return (asPayer || c.Payer.Alerts == 0) && (asPayee || c.Payee.Alerts == 0)
 }
 
-// Joins reports whether the contact links several alerts into one case.
-func (c Contact) Joins() bool { return c.Payer.Joins || c.Payee.Joins }
+// joins reports whether the contact links several alerts into one case.
+func (c Contact) joins() bool { return c.Payer.Joins || c.Payee.Joins }
 
 // Flow returns the contact's total payments to and from the case's alerts.
 func (c Contact) Flow() cases.Flow {

@@ -97,14 +97,14 @@ func (r *Result) Members(c *Case) []Member {
 // Note describes anything notable about the counterparty, or returns "".
 func (c Contact) Note() string {
 	var notes []string
-	if c.Joins() {
+	if c.joins() {
 		notes = append(notes, "links the alerts")
 	}
 	if others := human.LargeCount(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
 		notes = append(notes, "common: deals with "+others)
 	} else if c.inEachRole(c.Payer.Alike, c.Payee.Alike) {
 		notes = append(notes, "deals with "+others+" in similar amounts, but has at least half the case's turnover")
-	} else if c.Common() {
+	} else if c.common() {
 		notes = append(notes, "deals with "+others+", but in smaller amounts")
 	}
 	if more := max(c.Payer.Suspects, c.Payee.Suspects); more > 0 {

@@ -31,7 +31,7 @@ func (c *Case) grouping() string {
 	var unrelated []string
 	for _, p := range c.Counterparties {
 		switch {
-		case !p.Joins():
+		case !p.joins():
 		case p.role() == roleBoth && p.Payer.Flow.When.Before(p.Payee.Flow.When):
 			unrelated = append(unrelated, human.Printable(p.ID))
 		default:

@@ -159,7 +159,7 @@ func (c *caseView) listReported() {
 // contacts with large amounts, other alerts, accounts to ask about, and the rest.
 func (c caseView) order(p Contact) int {
 	large := p.Payer.Flow.Amount > c.Money.In.Amount/10 || p.Payee.Flow.Amount > c.Money.Out.Amount/10
-	return slices.Index([]bool{p.Own.isKnownRisk(), p.Joins(), large, p.Own.isFlagged(), p.Ask, true}, true)
+	return slices.Index([]bool{p.Own.isKnownRisk(), p.joins(), large, p.Own.isFlagged(), p.Ask, true}, true)
 }
 
 func (r *Result) report() reportView {

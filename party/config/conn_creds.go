@@ -16,12 +16,12 @@ var (
 	seedPattern = regexp.MustCompile(`\bSU[A-Z2-7]{56}\b`)
 )
 
-// Login returns the callbacks for logging in to NATS servers that use JWT authentication (operator
+// login returns the callbacks for logging in to NATS servers that use JWT authentication (operator
 // mode). nkey is the public NATS key of the party's identity.
 //
 // The callbacks reread the file p.JWT or p.Creds on each call. If no file is configured, both
 // callbacks are nil. If the identity's key is to sign instead of a key from the file, sign is nil.
-func (p *Party) Login(nkey string) (jwt func() (string, error), sign func(nonce []byte) ([]byte, error), err error) {
+func (p *Party) login(nkey string) (jwt func() (string, error), sign func(nonce []byte) ([]byte, error), err error) {
 	creds := p.Creds
 	if p.JWT != "" {
 		jwt = func() (string, error) { return readJWT(p.JWT) }

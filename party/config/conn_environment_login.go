@@ -141,7 +141,7 @@ func (s natsSettings) login(key string) (login ServerLogin, err error) {
 		if _, err := os.Stat(setting.path()); err != nil {
 			return login, errNoSecretFile(setting.source)
 		}
-		login.JWT, login.Sign, err = (&Party{Creds: setting.path()}).Login("")
+		login.JWT, login.Sign, err = (&Party{Creds: setting.path()}).login("")
 		return login, err
 	case key == "nkey":
 		return nkeyLogin(setting.source, setting.path())

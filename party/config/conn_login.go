@@ -23,7 +23,7 @@ type ServerLogin struct {
 	Token  func() (string, error) // returns a token that accompanies another login; may be nil
 
 	NKey string                       // public nkey; if empty, the party's own nkey is used
-	JWT  func() (string, error)       // returns the user JWT; see [Party.Login]
+	JWT  func() (string, error)       // returns the user JWT; see [Party.login]
 	Sign func([]byte) ([]byte, error) // signs the server's nonce; if nil, the party's own key signs
 }
 
@@ -56,7 +56,7 @@ func (p *Party) ServerLogin(nkey string) (login ServerLogin, err error) {
 	switch {
 	case p.JWT != "" || p.Creds != "":
 		login.Source = p.JWT + p.Creds
-		login.JWT, login.Sign, err = p.Login(nkey)
+		login.JWT, login.Sign, err = p.login(nkey)
 	case p.User != "":
 		login, err = secretLogin("password_file", p.PasswordFile)
 		login.User = p.User

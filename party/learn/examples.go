@@ -23,7 +23,7 @@ type idHash uint64
 func (h idHash) fold(salt uint64) int { return int(rand.NewPCG(uint64(h), salt).Uint64() % folds) }
 
 func (f *Features) example(account int) example {
-	return example{f.Row(account), f.columns, f.hash(account)}
+	return example{f.row(account), f.columns, f.hash(account)}
 }
 
 func (f *Features) hash(account int) idHash {

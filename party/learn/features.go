@@ -78,7 +78,7 @@ func (f *Features) summarise() {
 	parallel.Ranges(len(f.Names), width, func(from, to int) {
 		var sums [width]summary
 		for i := range f.accounts {
-			for j, x := range f.Row(i)[from:to] {
+			for j, x := range f.row(i)[from:to] {
 				sums[j].add(float64(x))
 			}
 		}
@@ -96,8 +96,8 @@ func (f *Features) index(id string) (int, error) {
 	return i, nil
 }
 
-// Row returns the features of Ledger.Accounts[account]. The caller must not modify the result.
-func (f *Features) Row(account int) []float32 {
+// row returns the features of Ledger.Accounts[account]. The caller must not modify the result.
+func (f *Features) row(account int) []float32 {
 	return slices.Clip(f.values[account*len(f.Names):][:len(f.Names)])
 }
 
@@ -111,7 +111,7 @@ func (f *Features) WriteCSV(to io.Writer) error {
 	w.Write(cells...)
 	for i, a := range f.Ledger.Accounts {
 		cells[0] = a.ID
-		for j, x := range f.Row(i) {
+		for j, x := range f.row(i) {
 			cells[j+1] = strconv.FormatFloat(float64(x), 'f', -1, 32)
 		}
 		w.Write(cells...)

@@ -39,7 +39,7 @@ func wantFeatures(t *testing.T, f *Features, id string, want map[string]float64)
 		j := slices.Index(f.Names, name)
 		if j < 0 {
 			t.Errorf("there is no feature %s", name)
-		} else if got := float64(f.Row(i)[j]); !(math.Abs(got-x) < 1e-5) {
+		} else if got := float64(f.row(i)[j]); !(math.Abs(got-x) < 1e-5) {
 			t.Errorf("%s of %s is %v, want %v", name, id, got, x)
 		}
 	}
@@ -70,7 +70,7 @@ m,a,5,b,210,40,1
 		"quick_rows": rate(2), "quick_sum": rate(7850), "quick_share": 7850.0 / 8113,
 		"passed_rows": rate(3), "passed_share": 7902.0 / 8113, "passed_edges": rate(1),
 	})
-	if idle := f.Row(0); slices.Max(idle) != 0 || slices.Min(idle) != 0 {
+	if idle := f.row(0); slices.Max(idle) != 0 || slices.Min(idle) != 0 {
 		t.Errorf("an account without payments has %v", idle)
 	}
 }

@@ -116,7 +116,7 @@ func (s *Scoring) Files(original ledger.Input) (accounts, reasons []byte, err er
 		accounts, err = s.features.Ledger.RescoreSent(original, s.Scores, s.Sent)
 	}, func() {
 		if s.Model != nil {
-			reasons = s.Model.Reasons(s.features, s.unmarked)
+			reasons = s.Model.reasons(s.features, s.unmarked)
 		}
 	})
 	return accounts, reasons, err

@@ -14,7 +14,7 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Limits on the output of [Model.Reasons].
+// Limits on the output of [Model.reasons].
 const (
 	explainedAccounts = 10_000
 	minContribution   = 0.05 // smallest log-odds increase that is listed
@@ -64,10 +64,10 @@ type contribution struct {
 	logOdds   float64
 }
 
-// Reasons returns the content of reasons.csv. For each top-scoring account, it lists the behaviours
+// reasons returns the content of reasons.csv. For each top-scoring account, it lists the behaviours
 // that raised the score, strongest first. Pass [Result.Sent] as scores. See docs/outputs.md for
 // the format.
-func (m *Model) Reasons(f *Features, scores []float64) []byte {
+func (m *Model) reasons(f *Features, scores []float64) []byte {
 	mean := stat.Mean(scores, nil)
 	var raised []int
 	for account, score := range scores {

@@ -17,7 +17,7 @@ func TestReasonsNameThePlantedBehaviour(t *testing.T) {
 	t.Parallel()
 	f := laterMonth()
 	scores := must(pastModel().Score(f, nil)).Sent
-	rows := must(csv.NewReader(bytes.NewReader(pastModel().Reasons(f, scores))).ReadAll())
+	rows := must(csv.NewReader(bytes.NewReader(pastModel().reasons(f, scores))).ReadAll())
 	if header := strings.Join(rows[0], ","); header != "id,score,behaviour,level,log_odds" {
 		t.Fatal(header)
 	}

@@ -25,7 +25,7 @@ func (f Files) Banks(own string) ([]string, error) {
 	t.reader.Keys(tabular.Column(t.reader.Header, "id_source"), tabular.Column(t.reader.Header, "id_destination"))
 	banks := map[string]bool{own: true}
 	// If a row names a new bank, parse returns the row's bank names in w's id fields.
-	parse := func(t *Table, w *row) error {
+	parse := func(t *table, w *row) error {
 		if !banks[t.Text(0)] || !banks[t.Text(1)] {
 			w.source.id, w.destination.id = t.Text(0), t.Text(1)
 		}
@@ -51,7 +51,7 @@ type bank struct {
 }
 
 // parseBank returns the bank named in the given column of the current row.
-func (r *reader) parseBank(t *Table, column int) (*bank, error) {
+func (r *reader) parseBank(t *table, column int) (*bank, error) {
 	text := t.Text(column)
 	if b, seen := r.banks[text]; seen {
 		return b, nil
@@ -74,7 +74,7 @@ func (r *reader) parseBank(t *Table, column int) (*bank, error) {
 
 // addBank returns the known bank with b's name. If there is none, it registers b, and warns if the
 // name looks like a placeholder or typo.
-func (r *reader) addBank(t *Table, b *bank) *bank {
+func (r *reader) addBank(t *table, b *bank) *bank {
 	if known, seen := r.banks[b.name]; seen {
 		return known
 	}

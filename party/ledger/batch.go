@@ -30,8 +30,8 @@ type draft[T any] struct {
 
 // batch holds consecutive lines and the results of parsing them speculatively.
 type batch[T any] struct {
-	table  *Table
-	parse  func(*Table, *T) (flawless bool)
+	table  *table
+	parse  func(*table, *T) (flawless bool)
 	size   int // size of the next batch in bytes
 	first  int // line number of drafts[0]
 	text   []byte
@@ -40,9 +40,9 @@ type batch[T any] struct {
 }
 
 // eachParsed parses t's rows in parallel and passes each result to the take function, in order.
-// Errors are collected as in [Table.each]. The size argument is the first batch's size in bytes.
+// Errors are collected as in [table.each]. The size argument is the first batch's size in bytes.
 // The parse function must overwrite its whole *T, because values are reused.
-func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool), take func(*T) error) error {
+func eachParsed[T any](t *table, size int, parse func(*table, *T) (flawless bool), take func(*T) error) error {
 	b := &batch[T]{table: t, parse: parse, size: size}
 	var value T
 	return t.collectErrors(func() error {
@@ -58,8 +58,8 @@ func eachParsed[T any](t *Table, size int, parse func(*Table, *T) (flawless bool
 }
 
 // each parses the rows of a transactions or margin file and passes them to take; see [eachParsed].
-func (r *reader) each(t *Table, parse func(*Table, *row) error, take func(*row) error) error {
-	return eachParsed(t, r.batch, func(t *Table, w *row) bool {
+func (r *reader) each(t *table, parse func(*table, *row) error, take func(*row) error) error {
+	return eachParsed(t, r.batch, func(t *table, w *row) bool {
 		*w = row{}
 		w.err = parse(t, w)
 		return w.err == nil && w.item.flaw == ""
@@ -125,7 +125,7 @@ func (b *batch[T]) draft(from, to int) {
 // reserveRows returns rows, reallocated for the estimated length of the whole file if the slice is
 // full and many more rows are expected. If append grew it step by step, the last copy would hold
 // most rows in memory twice.
-func reserveRows[T any](rows []T, t *Table) []T {
+func reserveRows[T any](rows []T, t *table) []T {
 	if len(rows) < cap(rows) {
 		return rows
 	}

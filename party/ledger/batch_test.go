@@ -127,7 +127,7 @@ type countingSource struct {
 	rows int
 }
 
-func (c *countingSource) next(t *Table) error {
+func (c *countingSource) next(t *table) error {
 	c.rows++
 	return c.rowSource.next(t)
 }
@@ -142,7 +142,7 @@ func TestForksReadMostRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		counted := new(countingSource)
-		err := r.readTransactions(files.Transactions, func(f Input, columns []string, required int) (*Table, error) {
+		err := r.readTransactions(files.Transactions, func(f Input, columns []string, required int) (*table, error) {
 			table, err := open(f, columns, required)
 			counted.rowSource, table.text = table.text, counted
 			return table, err
@@ -264,7 +264,7 @@ func TestStrictStopsAtAStrayQuote(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = table.Next()
+		err = table.next()
 		if (err == nil) != accepted || file.read > len(text)/2 {
 			t.Errorf("%q: %v after %d bytes", note, err, file.read)
 		}

@@ -2,7 +2,7 @@ package ledger
 
 // addEdge appends the transaction w to r.rows if scoring or matching needs it, and updates the
 // ledger's Counts.
-func (r *reader) addEdge(t *Table, w *row) {
+func (r *reader) addEdge(t *table, w *row) {
 	rules, counts := &r.ledger.Rules, &r.ledger.Counts
 	switch {
 	case w.form == withdrawal, w.form == void:

@@ -9,7 +9,7 @@ import (
 
 // Escape makes text safe as a CSV cell in spreadsheets and terminals. It adds a leading apostrophe
 // to unsafe text, such as a formula, and escapes control characters, including bidirectional
-// controls, as in \u{1B}. [Rows] restores the original text when reading.
+// controls, as in \u{1B}. [rows] restores the original text when reading.
 func Escape(text string) string { return tabular.Escape(text) }
 
 // Unescape reverses [Escape]. Text that is not escaped is returned unchanged.

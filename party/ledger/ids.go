@@ -7,8 +7,8 @@ import (
 	"riskprop/party/ledger/warning"
 )
 
-// Rounded is the error text for an id for which [IsRounded] returns true.
-const Rounded = "a spreadsheet has rounded this account number: export the file again, without opening it in one"
+// rounded is the error text for an id for which [IsRounded] returns true.
+const rounded = "a spreadsheet has rounded this account number: export the file again, without opening it in one"
 
 const digits = "0123456789"
 
@@ -63,7 +63,7 @@ func numericIDWarning(id string) string {
 
 // warnOfID warns if a newly seen id looks malformed. If [Rules.Reconcile] is false (protocol 4),
 // ids are used verbatim, so different checks apply.
-func (r *reader) warnOfID(t *Table, id string) {
+func (r *reader) warnOfID(t *table, id string) {
 	switch {
 	case r.ledger.Rules.Reconcile:
 		if cause := numericIDWarning(id); cause != "" {

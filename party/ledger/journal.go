@@ -136,7 +136,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 		j.BadLines.Add(err)
 		return j
 	}
-	j.HasDates = t.Has(journalDate)
+	j.HasDates = t.has(journalDate)
 	j.Layout = j.layoutOf(f, t)
 	meanings := make(map[string]string)
 	words, dates := interned{indices: make(map[string]int)}, interned{indices: make(map[string]int)}
@@ -177,7 +177,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 // isExport reports whether the file appears to be exported from a case management system rather
 // than maintained by hand. It decides from the column names, so adding a row never changes how the
 // other rows are read.
-func (j *Journal) isExport(t *Table) bool {
+func (j *Journal) isExport(t *table) bool {
 	alertColumn := regexp.MustCompile(`^(alert|scenario|rule)(id|no|nr|number|name)?$`)
 	namesAlert := func(name string) bool { return alertColumn.MatchString(tabular.Fold(name)) }
 	return j.Format.ID+j.Format.Label+j.Format.Date != "" || slices.ContainsFunc(t.reader.Header, namesAlert)
@@ -212,7 +212,7 @@ func (j *Journal) Err() error { return j.BadLines.err() }
 // DateErr returns j.BadDates as an error, or nil if there are none.
 func (j *Journal) DateErr() error { return j.BadDates.err() }
 
-func (f JournalFormat) open(file File) (*Table, error) {
+func (f JournalFormat) open(file File) (*table, error) {
 	columns := []string{cmp.Or(f.ID, "id"), cmp.Or(f.Label, "label")}
 	if f.Date != "" {
 		columns = append(columns, f.Date)
@@ -244,7 +244,7 @@ func (f JournalFormat) open(file File) (*Table, error) {
 
 // event converts the current row to an Event without a date. Meaning is empty if the row should be
 // skipped.
-func (j *Journal) event(t *Table, word string, meanings map[string]string) (Event, error) {
+func (j *Journal) event(t *table, word string, meanings map[string]string) (Event, error) {
 	meaning, seen := meanings[word]
 	if !seen {
 		meaning = j.Format.meaning(word)
@@ -295,7 +295,7 @@ func withoutTime(text string) string {
 
 // addDates parses all event dates together, since one date can reveal the layout of the others. On
 // entry, each event's Date is an index into texts.
-func (j *Journal) addDates(t *Table, texts []string) {
+func (j *Journal) addDates(t *table, texts []string) {
 	type reading struct {
 		day      uint32
 		inferred string

@@ -18,7 +18,7 @@ type JournalLayout struct {
 	fields       [3]int // column indexes of the id, label and date; -1 if absent
 }
 
-func (j *Journal) layoutOf(f File, t *Table) JournalLayout {
+func (j *Journal) layoutOf(f File, t *table) JournalLayout {
 	return JournalLayout{Text: true, Export: j.isExport(t), unterminated: !bytes.HasSuffix(f.Data, []byte("\n")),
 		delimiter: t.reader.Delimiter, width: len(t.reader.Header), fields: [3]int(t.Field)}
 }

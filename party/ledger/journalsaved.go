@@ -90,7 +90,7 @@ func (j *Journal) matchSaved() (added []int, vanished origins) {
 // A line that was saved before is never mangled, since the mangled form of one account can be the
 // id of another. A new line is mangled if it has an origin. If any is, the spreadsheet has also
 // seen the lines that were added since, so those that it may have changed are held back too.
-func (j *Journal) compareWithSaved(t *Table) {
+func (j *Journal) compareWithSaved(t *table) {
 	if j.Format.Saved == nil || !slices.ContainsFunc(j.Events, func(e Event) bool { return mangled.IsNumber(e.ID) }) {
 		return
 	}

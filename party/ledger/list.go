@@ -48,7 +48,7 @@ func (r *reader) addList(report bool) {
 
 // opener wraps open so that it also locates the day, count and date columns.
 func (p *paymentList) opener(open opener) opener {
-	return func(f Input, columns []string, required int) (*Table, error) {
+	return func(f Input, columns []string, required int) (*table, error) {
 		t, err := open(f, append(columns, paymentColumns()...), required)
 		switch duplicate, isDuplicate := errors.AsType[duplicateError](err); {
 		case isDuplicate && p.forReport:
@@ -66,7 +66,7 @@ func (p *paymentList) opener(open opener) opener {
 }
 
 // parse parses a transaction row, including its paymentFields.
-func (p *paymentList) parse(t *Table, w *row) error {
+func (p *paymentList) parse(t *table, w *row) error {
 	if err := p.parseTransaction(t, w); err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (p *paymentList) parse(t *Table, w *row) error {
 
 // parsePayment sets w.item.listed if the row belongs in the list. It parses the amount and, if
 // necessary, the payer, because parseTransaction skips fields that scoring does not need.
-func (p *paymentList) parsePayment(t *Table, w *row) (err error) {
+func (p *paymentList) parsePayment(t *table, w *row) (err error) {
 	if (w.form == withdrawal && !p.forReport) || (w.destination.placeholder && t.isBlank(sourceID, sourceBank)) {
 		return nil
 	}
@@ -113,10 +113,10 @@ func (p *paymentList) parsePayment(t *Table, w *row) (err error) {
 
 // parseTime parses the day, count and date columns into w.item. A field whose value is missing or
 // invalid is set to its default.
-func (w *row) parseTime(t *Table) error {
+func (w *row) parseTime(t *table) error {
 	toItself := w.source.scored && w.source.number == w.destination.number
 	given := func(column int) bool { // rows of own funds, such as cash deposits, may leave these columns empty
-		return column < len(t.Columns) && t.Has(column) && (!toItself || t.Text(column) != "")
+		return column < len(t.Columns) && t.has(column) && (!toItself || t.Text(column) != "")
 	}
 	it := &w.item
 	it.day, it.count = math.NaN(), 1
@@ -139,7 +139,7 @@ func (w *row) parseTime(t *Table) error {
 }
 
 // add records any warnings about w, and appends w to p.List if w.item.listed is set.
-func (p *paymentList) add(t *Table, w *row) {
+func (p *paymentList) add(t *table, w *row) {
 	it := &w.item
 	if it.flaw != "" {
 		t.warnOnce(&p.Warnings, warning.Data, it.flaw)

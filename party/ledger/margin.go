@@ -55,7 +55,7 @@ func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 
 // parseMargin parses a row of the margin file into w. If the row cannot confirm an edge in another
 // member's ledger, w.form is set to void so that the row is skipped.
-func (r *reader) parseMargin(t *Table, w *row) (err error) {
+func (r *reader) parseMargin(t *table, w *row) (err error) {
 	w.form = void
 	if w.period, err = periodOf(t); err != nil || t.isBlank(sourceID, sourceBank) { // skip own funds (no source)
 		return err

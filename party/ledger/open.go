@@ -14,14 +14,14 @@ import (
 
 // An opener reads the header of f and returns a table for its rows. The header must contain every
 // name in columns[:required], and must not repeat any name in columns.
-type opener func(f Input, columns []string, required int) (*Table, error)
+type opener func(f Input, columns []string, required int) (*table, error)
 
 // open is the lenient opener. It accepts delimited text as described in docs/formats.md.
-func open(f Input, columns []string, required int) (*Table, error) {
+func open(f Input, columns []string, required int) (*table, error) {
 	return openEncoded(f, columns, required, "")
 }
 
-func openEncoded(f Input, columns []string, required int, encoding string) (*Table, error) {
+func openEncoded(f Input, columns []string, required int, encoding string) (*table, error) {
 	isHeader := tabular.HasColumns(columns[:required]...)
 	name, source := f.Open()
 	start := startOf(f, 1<<16)
@@ -40,7 +40,7 @@ func openEncoded(f Input, columns []string, required int, encoding string) (*Tab
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Name: name, Columns: columns, text: anyText{r}, reader: r, size: source.Size(), line: r.Line}
+	t := &table{Name: name, Columns: columns, text: anyText{r}, reader: r, size: source.Size(), line: r.Line}
 	if err := t.locate(r.Header, required, tabular.Columns); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ type duplicateError struct{ warning.Warning }
 func (e duplicateError) Error() string { return e.String() }
 
 // locate finds t.Columns in header and records their positions in t.Field.
-func (t *Table) locate(header []string, required int, find func(header []string, name string) []int) error {
+func (t *table) locate(header []string, required int, find func(header []string, name string) []int) error {
 	for i, column := range t.Columns {
 		fields := find(header, column)
 		if len(fields) == 0 && i < required {
@@ -86,7 +86,7 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 }
 
 // each calls do for every row after the header and returns the accumulated errors.
-func (t *Table) each(do func() error) error {
+func (t *table) each(do func() error) error {
 	return t.collectErrors(func() error {
 		if err := t.text.next(t); err != nil {
 			return err
@@ -97,7 +97,7 @@ func (t *Table) each(do func() error) error {
 
 // collectErrors calls next until it returns io.EOF or too many rows have failed, and returns the
 // accumulated errors.
-func (t *Table) collectErrors(next func() error) error {
+func (t *table) collectErrors(next func() error) error {
 	found := new(Problems)
 	for err := next(); err != io.EOF; err = next() {
 		found.Add(err)
@@ -109,7 +109,7 @@ func (t *Table) collectErrors(next func() error) error {
 }
 
 // warn adds a warning about the current row. Rows with the same problem share one warning.
-func (t *Table) warn(detail string) {
+func (t *table) warn(detail string) {
 	if at := slices.IndexFunc(t.rowWarnings, func(w warning.Warning) bool { return w.Detail == detail }); at >= 0 {
 		t.rowWarnings[at].Count++
 	} else if len(t.rowWarnings) < maxKept {
@@ -120,7 +120,7 @@ func (t *Table) warn(detail string) {
 
 // warnOnce appends a warning about the current row to list, unless list already has that problem
 // for this file.
-func (t *Table) warnOnce(list *warning.List, kind warning.Kind, detail string) {
+func (t *table) warnOnce(list *warning.List, kind warning.Kind, detail string) {
 	same := func(w warning.Warning) bool { return w.File == t.Name && w.Detail == detail }
 	if !slices.ContainsFunc(*list, same) {
 		*list = append(*list, warning.At(kind, t.Name, t.line, "%s", detail))
@@ -128,7 +128,7 @@ func (t *Table) warnOnce(list *warning.List, kind warning.Kind, detail string) {
 }
 
 // warnings returns the warnings so far about ignored columns and skipped or suspect rows.
-func (t *Table) warnings() (list warning.List) {
+func (t *table) warnings() (list warning.List) {
 	if len(t.ignored) > 0 {
 		list = append(list, warning.In(warning.Data, t.Name, "columns ignored: %s", QuoteAll(t.ignored)))
 	}

@@ -67,7 +67,7 @@ type side struct {
 }
 
 // openTransactions opens a transactions file or margin file.
-func openTransactions(f Input, open opener) (*Table, error) {
+func openTransactions(f Input, open opener) (*table, error) {
 	columns := []string{
 		sourceID: "id_source", sourceBank: "bank_source",
 		destinationID: "id_destination", destinationBank: "bank_destination",
@@ -85,10 +85,10 @@ func openTransactions(f Input, open opener) (*Table, error) {
 
 // parseTransaction parses the current transaction into w, skipping fields that the ledger does not
 // need.
-func (r *reader) parseTransaction(t *Table, w *row) (err error) {
+func (r *reader) parseTransaction(t *table, w *row) (err error) {
 	own := r.ledger.Bank
 	w.kind, w.currency = t.Text(kind), t.Text(currency)
-	w.leftOut = t.Has(kind) && slices.Contains(r.ledger.Rules.LeaveOut, w.kind)
+	w.leftOut = t.has(kind) && slices.Contains(r.ledger.Rules.LeaveOut, w.kind)
 	if t.dateField >= 0 && t.Row[t.dateField] != "" {
 		w.month, w.dated = monthOf(t.Row[t.dateField]), true
 	}
@@ -136,17 +136,17 @@ func (r *reader) parseTransaction(t *Table, w *row) (err error) {
 }
 
 // isBlank reports whether the current row has neither an id nor a bank on one side.
-func (t *Table) isBlank(id, bank int) bool { return t.Text(id) == "" && t.Text(bank) == "" }
+func (t *table) isBlank(id, bank int) bool { return t.Text(id) == "" && t.Text(bank) == "" }
 
 // parseAmount parses the value of a column as the amount of the row.
-func (w *row) parseAmount(t *Table, column int, currency string) (err error) {
+func (w *row) parseAmount(t *table, column int, currency string) (err error) {
 	w.ambiguous = t.ambiguousAmount(t.Text(column))
 	w.amount, err = t.money(column, currency, false)
 	return err
 }
 
 // checkScored returns an error if the receiving account is at this bank but has no score.
-func checkScored(t *Table, account side) error {
+func checkScored(t *table, account side) error {
 	if !account.own || account.scored {
 		return nil
 	}
@@ -155,7 +155,7 @@ func checkScored(t *Table, account side) error {
 }
 
 // parseSide parses the source or destination of the current row.
-func (r *reader) parseSide(t *Table, idColumn, bankColumn int) (side, error) {
+func (r *reader) parseSide(t *table, idColumn, bankColumn int) (side, error) {
 	id, reconcile := t.Text(idColumn), r.ledger.Rules.Reconcile
 	if reconcile && tabular.IsPlaceholder(id) {
 		return side{placeholder: true}, nil

@@ -99,7 +99,7 @@ type reader struct {
 }
 
 // A sink consumes a valid row after its accounts have been numbered.
-type sink func(t *Table, w *row)
+type sink func(t *table, w *row)
 
 func newReader(rules Rules, own string, banks []string, batch int) *reader {
 	r := &reader{ledger: &Ledger{Bank: own, Rules: rules}, names: banks, members: make(map[string][]string),
@@ -124,7 +124,7 @@ func (r *reader) isScored(number uint32) bool {
 
 // admit assigns s its account number, registering the bank and account if they are new. It warns
 // about placeholder ids such as N/A, and about bank names and ids that look wrong.
-func (r *reader) admit(t *Table, s *side) {
+func (r *reader) admit(t *table, s *side) {
 	if s.placeholder {
 		t.warn("a placeholder such as N/A is not an account: money from it counts as outside income, " +
 			"and money to it is ignored")
@@ -139,7 +139,7 @@ func (r *reader) admit(t *Table, s *side) {
 }
 
 // number returns the index of an account in endpoints, and adds it if it is new.
-func (r *reader) number(t *Table, bank *bank, id string) uint32 {
+func (r *reader) number(t *table, bank *bank, id string) uint32 {
 	number := bank.accounts.Get(id)
 	if number == 0 && r.ledger.Rules.Reconcile {
 		number = r.mergeTwin(bank, id)
@@ -214,7 +214,7 @@ type accountRow struct {
 }
 
 // parseAccount parses the current row into a and reports whether it is valid.
-func (r *reader) parseAccount(t *Table, a *accountRow) bool {
+func (r *reader) parseAccount(t *table, a *accountRow) bool {
 	*a = accountRow{placeholder: r.ledger.Rules.Reconcile && tabular.IsPlaceholder(t.Text(accountID))}
 	if a.placeholder {
 		return true
@@ -235,7 +235,7 @@ func (r *reader) parseAccount(t *Table, a *accountRow) bool {
 }
 
 // initialScores parses the current row's scores into an Account with no ID.
-func (t *Table) initialScores() (Account, error) {
+func (t *table) initialScores() (Account, error) {
 	sent, err := t.score(accountScore)
 	if err != nil || t.isMissing(accountPrivate) {
 		return Account{Score: sent}, err
@@ -281,7 +281,7 @@ func (r *reader) readTransactions(f Input, open opener) error {
 	warn := func(format string, args ...any) { l.warn(warning.In(warning.Data, t.Name, format, args...)) }
 	switch kinds := strings.Join(l.Rules.LeaveOut, ", "); {
 	case len(l.Rules.LeaveOut) == 0:
-	case !t.Has(kind):
+	case !t.has(kind):
 		warn("no kind column: only the other banks' data can identify the transactions that the session excludes (%s)",
 			kinds)
 	case l.Counts.LeftOut == 0 && len(r.rows) > 0:
@@ -299,7 +299,7 @@ func (r *reader) readTransactions(f Input, open opener) error {
 
 // checkCurrency returns an error if w's currency differs from that of earlier rows, since their
 // amounts could not be summed.
-func (r *reader) checkCurrency(t *Table, w *row) error {
+func (r *reader) checkCurrency(t *table, w *row) error {
 	if r.currency == "" {
 		r.currency = strings.Clone(w.currency)
 	}
@@ -311,7 +311,7 @@ func (r *reader) checkCurrency(t *Table, w *row) error {
 }
 
 // add passes w to every sink.
-func (r *reader) add(t *Table, w *row) {
+func (r *reader) add(t *table, w *row) {
 	if w.ambiguous {
 		t.warn("a point before three digits is read as a decimal point: if it separates thousands, remove it")
 	}
@@ -324,7 +324,7 @@ func (r *reader) add(t *Table, w *row) {
 }
 
 // countUnscored records that a sink skipped w because its payer has no score.
-func (r *reader) countUnscored(t *Table, w *row) {
+func (r *reader) countUnscored(t *table, w *row) {
 	id := r.endpoints[w.source.number].ID
 	if r.omitted == 0 {
 		r.unscoredSample = fmt.Sprintf("%s on line %d", Quote(id), t.idLine)

@@ -14,10 +14,10 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// Rows is a lenient CSV reader. Lines may end in LF, CRLF or CR. It trims spaces around values,
+// rows is a lenient CSV reader. Lines may end in LF, CRLF or CR. It trims spaces around values,
 // skips empty rows, removes the apostrophe added by [Escape], and converts no-break spaces to
 // ordinary spaces.
-type Rows struct {
+type rows struct {
 	*csv.Reader
 	begun bool // a non-empty row has been read
 
@@ -28,13 +28,13 @@ type Rows struct {
 // NewRows returns a CSV reader for text. The comma argument is the field delimiter; if it is 0,
 // NewRows picks whichever of ',', ';', tab and '|' is most frequent in the header. A row is valid
 // until the next one is read.
-func NewRows(text io.Reader, comma rune) *Rows {
+func NewRows(text io.Reader, comma rune) *rows {
 	all := tabular.NewLines(text)
 	return newRows(&lineReader{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)
 }
 
 // newRows is like NewRows, for text whose lines end in LF.
-func newRows(text io.Reader, comma rune) *Rows {
+func newRows(text io.Reader, comma rune) *rows {
 	buffered := bufio.NewReader(text)
 	if comma == 0 {
 		start, _ := buffered.Peek(buffered.Size()) // a later read reports any error again
@@ -50,7 +50,7 @@ func newRows(text io.Reader, comma rune) *Rows {
 	r.Comma = comma
 	r.ReuseRecord = true
 	r.TrimLeadingSpace = comma != '\t'
-	return &Rows{Reader: r}
+	return &rows{Reader: r}
 }
 
 // Column returns the index of name in header, ignoring case, or -1 if it is absent.
@@ -59,7 +59,7 @@ func Column(header []string, name string) int {
 }
 
 // Read returns the next row.
-func (r *Rows) Read() ([]string, error) {
+func (r *rows) Read() ([]string, error) {
 	unescape := Unescape
 	if r.apostropheOnly {
 		unescape = cutApostrophe
@@ -84,7 +84,7 @@ func (r *Rows) Read() ([]string, error) {
 }
 
 // explain converts a CSV parse error to a line number and an error that suggests a remedy.
-func (r *Rows) explain(parse *csv.ParseError, fields int) (line int, plain error) {
+func (r *rows) explain(parse *csv.ParseError, fields int) (line int, plain error) {
 	switch parse.Err {
 	case csv.ErrFieldCount:
 		return parse.Line, fmt.Errorf("the line has %d fields, the header has %d: "+

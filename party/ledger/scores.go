@@ -127,7 +127,7 @@ func eachScore(f File, batch int, do func(line int, s Score) error) error {
 	if err != nil {
 		return err
 	}
-	neighbourhood := t.Has(scoreG) && t.Has(scoreBasis)
+	neighbourhood := t.has(scoreG) && t.has(scoreBasis)
 	// Distinguish an account named Total from a totals row. An account's row has an initial score
 	// formatted as FormatScores writes it and, with the neighbourhood method, a value in the basis
 	// column.
@@ -143,7 +143,7 @@ func eachScore(f File, batch int, do func(line int, s Score) error) error {
 		err error
 	}
 	var lines idtable.Table
-	return eachParsed(t, batch, func(t *Table, p *parsed) bool {
+	return eachParsed(t, batch, func(t *table, p *parsed) bool {
 		p.Score, p.err = t.parseScore(neighbourhood)
 		return p.err == nil
 	}, func(p *parsed) error {
@@ -158,7 +158,7 @@ func eachScore(f File, batch int, do func(line int, s Score) error) error {
 }
 
 // parseScore parses the current row. It sets s.ID even if another field is invalid.
-func (t *Table) parseScore(neighbourhood bool) (s Score, err error) {
+func (t *table) parseScore(neighbourhood bool) (s Score, err error) {
 	if s.ID, err = t.id(scoreID); err != nil {
 		return s, err
 	}
@@ -178,7 +178,7 @@ func (t *Table) parseScore(neighbourhood bool) (s Score, err error) {
 }
 
 // readNeighbourhood validates the current row's basis column and parses its g column.
-func (s *Score) readNeighbourhood(t *Table) (err error) {
+func (s *Score) readNeighbourhood(t *table) (err error) {
 	if !strings.EqualFold(t.Text(scoreBasis), string(s.Basis())) {
 		return t.invalidValue(scoreBasis, "expected withheld if risk_score is empty, otherwise joint or alone")
 	}

@@ -20,14 +20,14 @@ import (
 var errNotStrict = errors.New("not strict CSV")
 
 // openStrict opens f as strict CSV, for protocol 4.
-func openStrict(f Input, columns []string, required int) (*Table, error) {
+func openStrict(f Input, columns []string, required int) (*table, error) {
 	comma, source := NewRows(io.LimitReader(textOf(f), 1<<14), 0).Comma, textOf(f)
 	text := &strictText{lines: tabular.NewLines(source), comma: byte(comma)}
 	name, _ := f.Open()
-	t := &Table{Rows: newRows(&lineReader{next: text.nextRecord}, comma), Name: name, Columns: columns, text: text,
+	t := &table{rows: newRows(&lineReader{next: text.nextRecord}, comma), Name: name, Columns: columns, text: text,
 		size: source.Size()}
 	t.apostropheOnly = true
-	if err := t.Next(); err != nil {
+	if err := t.next(); err != nil {
 		return nil, err
 	}
 	t.line = t.Line(0)
@@ -50,8 +50,8 @@ type strictText struct {
 	skipped int // lines consumed by Skip, which encoding/csv has not seen
 }
 
-func (s *strictText) next(t *Table) error {
-	err := t.Next()
+func (s *strictText) next(t *table) error {
+	err := t.next()
 	if err == nil {
 		t.line, t.idLine = s.skipped+t.Line(0), s.skipped+t.Line(t.Field[0])
 	}
@@ -60,7 +60,7 @@ func (s *strictText) next(t *Table) error {
 
 // review warns if a quoted field seems to contain whole rows. It returns false after the first
 // error, since the file is then reread leniently.
-func (s *strictText) review(t *Table, problems int) bool {
+func (s *strictText) review(t *table, problems int) bool {
 	for _, field := range t.Row {
 		if t.multiline && strings.Count(field, string(t.Comma)) >= len(t.Row)-1 {
 			t.warn("a quoted field spans lines that look like rows, which are ignored: remove any stray quotes")
@@ -70,15 +70,15 @@ func (s *strictText) review(t *Table, problems int) bool {
 	return problems == 0
 }
 
-func (s *strictText) fork(t *Table, use func()) func(line string) bool {
+func (s *strictText) fork(t *table, use func()) func(line string) bool {
 	var source strings.Reader
 	rows := newRows(&source, t.Comma)
 	rows.FieldsPerRecord = t.FieldsPerRecord
 	rows.apostropheOnly, rows.begun = true, true
-	t.Rows = rows
+	t.rows = rows
 	return func(line string) bool {
 		source.Reset(line)
-		if len(line) > tabular.MaxRow || !utf8.ValidString(line) || t.Next() != nil {
+		if len(line) > tabular.MaxRow || !utf8.ValidString(line) || t.next() != nil {
 			return false
 		}
 		use()
@@ -167,7 +167,7 @@ func cutApostrophe(text string) string {
 // ambiguousAmount reports whether t is strict CSV and text is an amount such as 9.000, which is
 // read as 9 but might mean 9000. In a comma-separated file, only amounts ending in 0 are considered
 // ambiguous.
-func (t *Table) ambiguousAmount(text string) bool {
+func (t *table) ambiguousAmount(text string) bool {
 	hasThreeDecimals := len(text) > 4 && text[len(text)-4] == '.'
 	if t.isStrict() && hasThreeDecimals && (t.Comma != ',' || strings.HasSuffix(text, "0")) {
 		_, err := tabular.ParseNumber(text, 0)

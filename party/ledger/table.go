@@ -14,9 +14,9 @@ import (
 	"riskprop/party/ledger/warning"
 )
 
-// Table reads the rows of a CSV file, locating columns by name.
-type Table struct {
-	*Rows
+// table reads the rows of a CSV file, locating columns by name.
+type table struct {
+	*rows
 	Name    string   // file name
 	Columns []string // names of the requested columns
 	Field   []int    // index in Row of each requested column, or -1 if absent
@@ -28,7 +28,7 @@ type Table struct {
 	// The remaining fields are used only by tables that this package opens (see opener). Such
 	// tables read their rows through the text field.
 	text                 rowSource
-	reader               *tabular.Reader // lenient parser that replaces Rows; nil for strict CSV
+	reader               *tabular.Reader // lenient parser that replaces rows; nil for strict CSV
 	size, estimatedLines int64           // file size in bytes, and estimated line count
 	line, idLine         int             // starting lines of the current row and of its id field
 	rowWarnings          warning.List
@@ -38,9 +38,9 @@ type Table struct {
 	dateField int
 }
 
-// Next reads the next row, starting with the header. It returns io.EOF at the end of the file.
+// next reads the next row, starting with the header. It returns io.EOF at the end of the file.
 // Other errors include the file name and line.
-func (t *Table) Next() error {
+func (t *table) next() error {
 	if t.ended {
 		return io.EOF
 	}
@@ -61,20 +61,20 @@ func (t *Table) Next() error {
 	return fmt.Errorf("%s:%d: %w", t.Name, t.last, err)
 }
 
-// Has reports whether the file has the column.
-func (t *Table) Has(column int) bool { return t.Field[column] >= 0 }
+// has reports whether the file has the column.
+func (t *table) has(column int) bool { return t.Field[column] >= 0 }
 
 // Text returns the current row's value in column, or "" if the file has no such column. The string
 // remains valid after the next row is read.
-func (t *Table) Text(column int) string {
-	if !t.Has(column) {
+func (t *table) Text(column int) string {
+	if !t.has(column) {
 		return ""
 	}
 	return t.Row[t.Field[column]]
 }
 
 // Line returns the 1-based line number on which the given field of the current row begins.
-func (t *Table) Line(field int) int {
+func (t *table) Line(field int) int {
 	line, _ := t.FieldPos(field)
 	return line
 }
@@ -93,7 +93,7 @@ func (p *Problems) Error() string {
 func (p *Problems) Unwrap() []error { return p.First }
 
 // maxKept limits the errors retained by a Problems and the distinct row warnings retained by a
-// Table.
+// table.
 const maxKept = 20
 
 // Add adds an error, unless it is nil.
@@ -139,7 +139,7 @@ func (e *ValueError) Error() string { return e.Where + ": " + e.Err.Error() }
 func (e *ValueError) Unwrap() error { return e.Err }
 
 // errorf returns an error about the current row's value in a column.
-func (t *Table) errorf(column int, format string, args ...any) error {
+func (t *table) errorf(column int, format string, args ...any) error {
 	return &ValueError{
 		Where: fmt.Sprintf("%s:%d: column %s", t.Name, t.line, t.Columns[column]),
 		Err:   fmt.Errorf(format, args...),
@@ -147,12 +147,12 @@ func (t *Table) errorf(column int, format string, args ...any) error {
 }
 
 // invalidValue is like errorf, but appends the quoted value to the message.
-func (t *Table) invalidValue(column int, format string, args ...any) error {
+func (t *table) invalidValue(column int, format string, args ...any) error {
 	return t.errorf(column, format+", found %s", append(args, Quote(t.Text(column)))...)
 }
 
 // id validates and returns the account id in column.
-func (t *Table) id(column int) (string, error) {
+func (t *table) id(column int) (string, error) {
 	id := t.Text(column)
 	switch {
 	case id == "":
@@ -162,14 +162,14 @@ func (t *Table) id(column int) (string, error) {
 	case strings.ContainsFunc(id, unicode.IsControl):
 		return "", t.invalidValue(column, "an account id must not contain control characters")
 	case isSpreadsheetRounded(id):
-		return "", t.invalidValue(column, Rounded)
+		return "", t.invalidValue(column, rounded)
 	}
 	return id, nil
 }
 
 // addID records the current line number for id in the lines table. It returns an error if id is
 // already there.
-func (t *Table) addID(column int, id string, lines *idtable.Table) error {
+func (t *table) addID(column int, id string, lines *idtable.Table) error {
 	if line := lines.Get(id); line != 0 {
 		return t.errorf(column, "duplicate account %s, first seen on line %d", Quote(id), line)
 	}

@@ -12,10 +12,10 @@ import (
 
 // isStrict reports whether t is being read as strict CSV, which accepts only plainly formatted
 // values. If strict reading fails, the file is reread with a lenient [tabular.Reader].
-func (t *Table) isStrict() bool { return t.reader == nil }
+func (t *table) isStrict() bool { return t.reader == nil }
 
 // score parses the value of a column as a score.
-func (t *Table) score(column int) (float64, error) {
+func (t *table) score(column int) (float64, error) {
 	x, err := fixed.ParseDecimal(t.Text(column))
 	if err != nil && !t.isStrict() {
 		if other, failed := tabular.ParseScore(t.Text(column)); failed == nil {
@@ -34,7 +34,7 @@ func (t *Table) score(column int) (float64, error) {
 // money parses the value in column as a positive amount. currency is the row's currency, or "" if
 // unknown. If aside is true, the value does not affect the number format inferred for the column;
 // see [tabular.Reader.NumberAside].
-func (t *Table) money(column int, currency string, aside bool) (money fixed.Amount, err error) {
+func (t *table) money(column int, currency string, aside bool) (money fixed.Amount, err error) {
 	text := t.Text(column)
 	if !t.isStrict() && text != "" && len(text) <= MaxID {
 		text, err = t.plainAmount(column, currency, aside)
@@ -49,7 +49,7 @@ func (t *Table) money(column int, currency string, aside bool) (money fixed.Amou
 }
 
 // plainAmount converts the amount in column to the format that [fixed.ParseAmount] accepts.
-func (t *Table) plainAmount(column int, currency string, aside bool) (string, error) {
+func (t *table) plainAmount(column int, currency string, aside bool) (string, error) {
 	number := t.reader.Number
 	if aside {
 		number = t.reader.NumberAside
@@ -79,7 +79,7 @@ func plainText(n tabular.Number, cell string) string {
 }
 
 // isZero reports whether an optional amount is missing or 0.
-func (t *Table) isZero(column int) bool {
+func (t *table) isZero(column int) bool {
 	text := t.Text(column)
 	if t.isStrict() || text == "" {
 		return strings.Trim(text, "0.") == ""
@@ -90,14 +90,14 @@ func (t *Table) isZero(column int) bool {
 
 // isMissing reports whether an optional value is empty or a placeholder. Spreadsheet errors such as
 // #N/A are not treated as missing.
-func (t *Table) isMissing(column int) bool {
+func (t *table) isMissing(column int) bool {
 	text := t.Text(column)
 	return text == "" || text == "." || (tabular.IsPlaceholder(text) && text[0] != '#')
 }
 
 // periodOf returns the period of the current transaction, or 0 if the file has no period column.
-func periodOf(t *Table) (uint16, error) {
-	if !t.Has(period) {
+func periodOf(t *table) (uint16, error) {
+	if !t.has(period) {
 		return 0, nil
 	}
 	text := t.Text(period)

@@ -45,7 +45,7 @@ func parseDate(text string) Date {
 
 // day parses the current row's day column, a number of days since an arbitrary start. On error it
 // returns NaN.
-func (t *Table) day() (float64, error) {
+func (t *table) day() (float64, error) {
 	x, err := t.float(day)
 	if errors.Is(err, tabular.ErrAmbiguous) {
 		return math.NaN(), t.invalidValue(day, "%w", err)
@@ -58,7 +58,7 @@ func (t *Table) day() (float64, error) {
 }
 
 // count returns the number of payments that the current row represents. On error it returns 1.
-func (t *Table) count() (uint32, error) {
+func (t *table) count() (uint32, error) {
 	x, err := t.float(count)
 	if err != nil || x < 1 || x > maxCount || x != math.Trunc(x) {
 		return 1, t.invalidValue(count, "the payment count must be a whole number from 1 to %d, without separators",
@@ -68,7 +68,7 @@ func (t *Table) count() (uint32, error) {
 }
 
 // float parses the value of a column as a number without a currency.
-func (t *Table) float(column int) (float64, error) {
+func (t *table) float(column int) (float64, error) {
 	if t.isStrict() {
 		return strconv.ParseFloat(t.Text(column), 64)
 	}

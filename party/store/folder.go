@@ -202,7 +202,7 @@ func RemoveCache(dir string) error {
 	if err != nil || content.Own == nil {
 		return err
 	}
-	return content.Remove()
+	return content.remove()
 }
 
 // ReplaceLocal replaces month m's local report, or removes it if files is nil. A crash may leave an
@@ -245,7 +245,7 @@ func (b Bank) ReplaceLocal(m Month, warn Warn, files ...disk.File) error {
 	return disk.SyncFolder(dir)
 }
 
-// removeResults is like [Item.Remove], but keeps copies of edited tables.
+// removeResults is like [Item.remove], but keeps copies of edited tables.
 func removeResults(results Item, warn Warn) error {
 	if err := disk.CheckClosed(results.Own...); err != nil {
 		return err
@@ -255,5 +255,5 @@ func removeResults(results Item, warn Warn) error {
 			return err
 		}
 	}
-	return results.Remove()
+	return results.remove()
 }

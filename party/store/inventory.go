@@ -266,7 +266,7 @@ func (b Bank) Erase(include func(Month) bool) ([]Item, error) {
 		if failed[item.Month] || item.isForeign() {
 			continue
 		}
-		err := item.Remove()
+		err := item.remove()
 		failed[item.Month] = err != nil
 		errs = append(errs, err)
 	}

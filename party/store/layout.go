@@ -111,8 +111,8 @@ func size(paths []string) (bytes int64) {
 	return bytes
 }
 
-// Remove deletes riskprop's files, and then their folder if nothing else is in it.
-func (i Item) Remove() error {
+// remove deletes riskprop's files, and then their folder if nothing else is in it.
+func (i Item) remove() error {
 	if err := disk.CheckClosed(i.Own...); err != nil {
 		return err
 	}

@@ -18,11 +18,11 @@ import (
 // panics if the parameters are invalid.
 func Deal(r io.Reader, bits, parties, threshold int) (*paillier.Key, []*big.Int) {
 	p, q := blumPrime(r, bits/2), blumPrime(r, bits-bits/2)
-	return DealFrom(r, p, q, parties, threshold)
+	return dealFrom(r, p, q, parties, threshold)
 }
 
-// DealFrom is like Deal but uses the primes p and q, which must both be 3 modulo 4.
-func DealFrom(r io.Reader, p, q *big.Int, parties, threshold int) (*paillier.Key, []*big.Int) {
+// dealFrom is like Deal but uses the primes p and q, which must both be 3 modulo 4.
+func dealFrom(r io.Reader, p, q *big.Int, parties, threshold int) (*paillier.Key, []*big.Int) {
 	one, n := big.NewInt(1), new(big.Int).Mul(p, q)
 	d := paillier.Derivation{Parties: parties, Threshold: threshold, Kappa: shamir.MinKappa, N: n}
 	sharing := shamir.Integer{Parties: parties, Threshold: threshold, Kappa: d.Kappa}

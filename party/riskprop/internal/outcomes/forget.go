@@ -38,11 +38,11 @@ func forgottenReports(events []ledger.Event, forgotten config.Forgotten) int {
 // Erasure is the result of [Forget].
 type Erasure struct {
 	Rewritten []string   // paths of riskprop's own files from which outcomes are removed
-	Labels    *OldLabels // lines for the bank to review; nil if it has no labels file
+	Labels    *oldLabels // lines for the bank to review; nil if it has no labels file
 }
 
-// OldLabels describes the lines of the labels file that the bank must remove or check itself.
-type OldLabels struct {
+// oldLabels describes the lines of the labels file that the bank must remove or check itself.
+type oldLabels struct {
 	Lines    []int    // line numbers of outcomes in the deleted months
 	Undated  int      // number of undated lines whose month is unknown
 	Problems []string // locations of the first unreadable lines
@@ -82,8 +82,8 @@ func Forget(c *config.Party, forgotten config.Forgotten, dryRun bool) (Erasure, 
 
 // oldLabels finds the lines of the labels file that belong to the months in forgotten. An undated
 // line takes its month from reportMonths, which is keyed by account ID.
-func (o *Snapshot) oldLabels(forgotten config.Forgotten, reportMonths map[string]string) *OldLabels {
-	labels := &OldLabels{Problems: o.State.Problems}
+func (o *Snapshot) oldLabels(forgotten config.Forgotten, reportMonths map[string]string) *oldLabels {
+	labels := &oldLabels{Problems: o.State.Problems}
 	for _, event := range o.Journal.Events {
 		month := eventMonth(event)
 		if event.Date == 0 {

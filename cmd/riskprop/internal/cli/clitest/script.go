@@ -27,7 +27,7 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 	example := copyExample(t)
 	scripts.RequireExplicitExec = true
 	if scripts.Condition == nil {
-		scripts.Condition = Conditions(map[string]bool{"long": long.Enabled(), "race": long.Race})
+		scripts.Condition = conditions(map[string]bool{"long": long.Enabled(), "race": long.Race})
 	}
 	if scripts.Cmds == nil {
 		scripts.Cmds = Commands()
@@ -74,8 +74,8 @@ func copyExample(t *testing.T) string {
 	return example
 }
 
-// Conditions returns a testscript condition function that looks names up in known.
-func Conditions(known map[string]bool) func(string) (bool, error) {
+// conditions returns a testscript condition function that looks names up in known.
+func conditions(known map[string]bool) func(string) (bool, error) {
 	return func(name string) (bool, error) {
 		holds, ok := known[name]
 		if !ok {

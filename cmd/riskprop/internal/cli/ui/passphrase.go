@@ -85,8 +85,8 @@ func readTerminal(ctx context.Context, u *UI, prompt string) ([]byte, error) {
 	if err != nil {
 		return nil, errNoTerminal
 	}
-	u.Prompt(prompt + ": ")
-	defer u.Prompt("\n")
+	u.prompt(prompt + ": ")
+	defer u.prompt("\n")
 	type answer struct {
 		text []byte
 		err  error

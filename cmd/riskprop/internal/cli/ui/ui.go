@@ -183,8 +183,8 @@ func (u *UI) Text(text string) {
 	}
 }
 
-// Prompt writes text to standard error unchanged.
-func (u *UI) Prompt(text string) { u.print(u.stderr, text) }
+// prompt writes text to standard error unchanged.
+func (u *UI) prompt(text string) { u.print(u.stderr, text) }
 
 // Live reports whether the main output is a terminal that can show a progress line.
 func (u *UI) Live() bool {

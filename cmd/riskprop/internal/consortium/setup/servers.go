@@ -79,7 +79,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if c.Accounts != "" {
 		return c.writeAccounts(u, consortium)
 	}
-	list, addresses, err := c.Files(consortium)
+	list, addresses, err := c.files(consortium)
 	if err != nil {
 		return err
 	}
@@ -237,9 +237,9 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": []string{path}})
 }
 
-// Files returns the servers' configuration files and any generated certificates and keys, without
+// files returns the servers' configuration files and any generated certificates and keys, without
 // writing them. It also returns the servers' addresses.
-func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, addresses []string, err error) {
+func (c *ServerOptions) files(consortium *config.Consortium) (list []disk.File, addresses []string, err error) {
 	servers, err := c.config(consortium)
 	if err != nil {
 		return nil, nil, err

@@ -10,8 +10,8 @@ import (
 	"riskprop/party/config"
 )
 
-// FirstQuota is the default per-member storage quota of a new log, in bytes.
-const FirstQuota = 1e9
+// firstQuota is the default per-member storage quota of a new log, in bytes.
+const firstQuota = 1e9
 
 // EnlargeCommon is the remedy for a common stream that is nearly full.
 const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run riskprop log create --quota, " +

@@ -201,14 +201,14 @@ func openMonths(
 }
 
 // inherited returns the quota for new logs, and the log that it is taken from. That is the latest
-// existing log with a known quota. If there is none, the quota is FirstQuota.
+// existing log with a known quota. If there is none, the quota is firstQuota.
 func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.Stored, quota int64) {
 	for _, log := range slices.Backward(logs) {
 		if quota, known := Quota(log.Name, stored[log.Name].Streams); known {
 			return stored[log.Name], quota
 		}
 	}
-	return jet.Stored{}, FirstQuota
+	return jet.Stored{}, firstQuota
 }
 
 // describeFromInvitation returns the configuration for log. A member gets streams unless it left

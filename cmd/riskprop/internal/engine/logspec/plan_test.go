@@ -71,7 +71,7 @@ func TestDecide(t *testing.T) {
 		facts, want string
 		quota       int64
 	}{
-		"a new backlog":            {endless, 15, "--------", "ddduuudd", FirstQuota},
+		"a new backlog":            {endless, 15, "--------", "ddduuudd", firstQuota},
 		"the backlog moves on":     {endless, 15, "dbe---ee", "fddddudd", 93},
 		"one bank cannot move it":  {endless, 15, "mmm---ee", "ddduuudd", 93},
 		"last month does not":      {endless, 15, "eee---de", "ddduuufd", 93},

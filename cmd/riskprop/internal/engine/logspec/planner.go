@@ -109,7 +109,7 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 // and the quota from the latest existing log.
 func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) (Log, error) {
 	log := Log{LogConfig: Describe(p, c), State: Due}
-	log.NewQuota = FirstQuota
+	log.NewQuota = firstQuota
 	retired, err := p.HasHeads(p.Log)
 	if retired {
 		log.State = Retired

@@ -67,9 +67,9 @@ func Views(months []Month) (views []month.View) {
 	return views
 }
 
-// Board tracks the open months on a log. It reads incrementally while the invitation is unchanged.
+// board tracks the open months on a log. It reads incrementally while the invitation is unchanged.
 // The caller must call Close.
-type Board struct {
+type board struct {
 	log        bus.Log
 	logName    string // if set, months assigned to other logs are skipped
 	invitation *config.Invitation
@@ -79,7 +79,7 @@ type Board struct {
 	entries    map[string]*monthState // keyed by month
 }
 
-// monthState is a Board's cached state for one month.
+// monthState is a board's cached state for one month.
 type monthState struct {
 	terms   config.Terms
 	reader  *client.MonthReader
@@ -92,16 +92,16 @@ type monthState struct {
 // any number of them, and each replay reads the whole log.
 const maxLoneReplays = 8
 
-// NewBoard returns a Board that reads log from the beginning.
-func NewBoard(log bus.Log) *Board {
-	return &Board{
+// newBoard returns a board that reads log from the beginning.
+func newBoard(log bus.Log) *board {
+	return &board{
 		log: log, latest: make(map[string]uint64), editions: make(map[string]int),
 		entries: make(map[string]*monthState),
 	}
 }
 
-// Close stops all replays and discards the cached state.
-func (b *Board) Close() {
+// close stops all replays and discards the cached state.
+func (b *board) close() {
 	for name := range b.entries {
 		b.drop(name)
 	}
@@ -110,7 +110,7 @@ func (b *Board) Close() {
 	clear(b.editions)
 }
 
-func (b *Board) drop(name string) {
+func (b *board) drop(name string) {
 	if e := b.entries[name]; e != nil {
 		e.stopReplay()
 	}
@@ -122,19 +122,19 @@ func (b *Board) drop(name string) {
 // deadline passes. A month is also open if it is being repeated under a later edition than v.
 //
 // Running sessions are followed in the background until ctx is done.
-func (b *Board) Read(ctx context.Context, v *config.Invitation, now time.Time) ([]Month, error) {
+func (b *board) Read(ctx context.Context, v *config.Invitation, now time.Time) ([]Month, error) {
 	if b.invitation != nil && b.invitation.Digest() != v.Digest() {
-		b.Close()
+		b.close()
 	}
 	b.invitation = v
 	months, err := b.read(ctx, now.UTC())
 	if errors.Is(err, bus.ErrRollback) { // the log was rolled back, so the next call must reread it
-		b.Close()
+		b.close()
 	}
 	return months, err
 }
 
-func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
+func (b *board) read(ctx context.Context, now time.Time) ([]Month, error) {
 	if err := bus.ReadAll(ctx, b.log, b.after, bus.Heads, b.scan); err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 
 // track reports whether the named month may be open on this log, and adds or drops its entry
 // accordingly.
-func (b *Board) track(name string, now time.Time) bool {
+func (b *board) track(name string, now time.Time) bool {
 	e := b.entries[name]
 	if e == nil {
 		terms, err := b.invitation.Terms(name)
@@ -204,7 +204,7 @@ func isExpired(terms config.Terms, now time.Time) bool {
 // hasUnknownRepeat reports whether terms.Month is being repeated under an edition later than
 // terms.Edition. With threshold t, up to t banks may be malicious, so at least t+1 must announce
 // the repeat.
-func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
+func (b *board) hasUnknownRepeat(terms config.Terms) bool {
 	t, claims := client.MonthTerms(terms), 0
 	for _, bank := range t.Members {
 		if last := b.entries[t.Month].reader.Last(bank); last.Edition > t.Edition && !t.Owns(last.Session) {
@@ -230,7 +230,7 @@ func (e *monthState) starters(v month.View) (begun, signed int) {
 }
 
 // progress returns the status of the attempt with the given id, starting its replay if necessary.
-func (b *Board) progress(ctx context.Context, e *monthState, id string, now time.Time) (session.Status, error) {
+func (b *board) progress(ctx context.Context, e *monthState, id string, now time.Time) (session.Status, error) {
 	if e.replay == nil || e.replay.id != id || (e.changed && e.replay.provisional) {
 		e.stopReplay()
 		rosters := b.invitation.Consortium()

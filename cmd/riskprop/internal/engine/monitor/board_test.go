@@ -36,7 +36,7 @@ func (c *countingLog) Get(ctx context.Context, subject string) ([]byte, error) {
 }
 
 // summary returns one line per month on b, with the month's phase and the banks it is waiting for.
-func summary(t *testing.T, b *Board, v *config.Invitation) (lines []string) {
+func summary(t *testing.T, b *board, v *config.Invitation) (lines []string) {
 	t.Helper()
 	months, err := b.Read(t.Context(), v, time.Date(2026, time.March, 31, 0, 0, 0, 0, time.UTC))
 	if err != nil {
@@ -69,8 +69,8 @@ func TestOpenMonths(t *testing.T) {
 	if err := log.Append(t.Context(), "risk.run-2026-01.propagate.0.all.bob.head", []byte("unsigned")); err != nil {
 		t.Fatal(err)
 	}
-	b := NewBoard(log)
-	defer b.Close()
+	b := newBoard(log)
+	defer b.close()
 	want := []string{"2025-12 waiting charlie", "2026-02 waiting alice bob charlie", "2026-03 waiting alice charlie"}
 	for range 2 {
 		if got := summary(t, b, v); !slices.Equal(got, want) {
@@ -114,11 +114,11 @@ func TestUnknownRepeat(t *testing.T) {
 			}
 			s.Announce(s.Terms(repeated, name), schema.MonthReady, step.bank)
 		}
-		b := NewBoard(s.Store().Open(nil))
+		b := newBoard(s.Store().Open(nil))
 		if got := summary(t, b, v); !slices.EqualFunc(got, step.want, strings.HasPrefix) {
 			t.Errorf("after the claim of %s: got %q, want %q", step.bank, got, step.want)
 		}
-		b.Close()
+		b.close()
 	}
 }
 
@@ -130,8 +130,8 @@ func TestSessionWithoutEvents(t *testing.T) {
 	s.BeginAttempt(s.Terms(v, "2026-02"), 1)
 	s.Play(map[string]int{"bob": 1})
 	log := s.Store().Open(nil)
-	b := NewBoard(log)
-	defer b.Close()
+	b := newBoard(log)
+	defer b.close()
 	if got := summary(t, b, v); !slices.Equal(got, []string{"2026-02 running bob"}) {
 		t.Fatal(got)
 	}
@@ -181,7 +181,7 @@ func TestManyMonths(t *testing.T) {
 			}
 		}
 		log := &tailCounter{Log: s.Store().Open(nil)}
-		b := NewBoard(log)
+		b := newBoard(log)
 		got := summary(t, b, v)
 		if len(got) != months || got[months-1] != "2026-02 waiting alice charlie" || !slices.IsSorted(got) {
 			t.Errorf("%d months: %q", months, got)
@@ -190,7 +190,7 @@ func TestManyMonths(t *testing.T) {
 			t.Errorf("%d months: %d readers are left", months, n)
 		}
 		calls = append(calls, log.calls.Load())
-		b.Close()
+		b.close()
 	}
 	if calls[0] != calls[1] {
 		t.Errorf("the log was read %d times, and %d times with twice the months", calls[0], calls[1])

@@ -44,7 +44,7 @@ type Boards struct {
 // followedLog holds a log and the result of its last poll.
 type followedLog struct {
 	log      *jet.Log
-	board    *Board
+	board    *board
 	digest   string // invitation digest at the last poll
 	polledAt time.Time
 	exists   bool
@@ -59,13 +59,13 @@ func NewBoards(handle *jet.Log, name string) *Boards {
 }
 
 func newFollowed(log *jet.Log) *followedLog {
-	return &followedLog{log: log, board: NewBoard(client.Reader(log))}
+	return &followedLog{log: log, board: newBoard(client.Reader(log))}
 }
 
 // Close stops all replays.
 func (b *Boards) Close() {
 	for _, f := range b.logs {
-		f.board.Close()
+		f.board.close()
 	}
 }
 
@@ -79,7 +79,7 @@ func (b *Boards) follow(name string) *followedLog {
 	return b.logs[name]
 }
 
-// Read is like [Board.Read], but reads each month from the log assigned to it.
+// Read is like [board.Read], but reads each month from the log assigned to it.
 func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation, now time.Time) (Overview, error) {
 	if !logspec.Several(p, now) {
 		months, err := b.follow(p.Log).board.Read(ctx, v, now)
@@ -88,7 +88,7 @@ func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation
 	logs, needed := logspec.Readable(p, now)
 	for name, f := range b.logs {
 		if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == name }) {
-			f.board.Close()
+			f.board.close()
 			delete(b.logs, name)
 		}
 	}
@@ -129,7 +129,7 @@ func (f *followedLog) poll(ctx context.Context, v *config.Invitation, log config
 	f.months = nil
 	f.exists, err = f.log.Answers(ctx, log.Members)
 	if !f.exists {
-		f.board.Close()
+		f.board.close()
 		return err
 	}
 	f.board.logName = log.Name

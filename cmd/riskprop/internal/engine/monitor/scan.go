@@ -10,7 +10,7 @@ import (
 )
 
 // scan records which months head refers to. Verification is left to each month's reader.
-func (b *Board) scan(head bus.Record) error {
+func (b *board) scan(head bus.Record) error {
 	b.after = head.Seq
 	names, edition := monthsOf(head)
 	for _, name := range names {
@@ -48,7 +48,7 @@ func monthsOf(head bus.Record) (names []string, edition int) {
 
 // distribute passes each month's reader the new heads that name that month. It reads the log once,
 // since the heads can name thousands of months.
-func (b *Board) distribute(ctx context.Context) error {
+func (b *board) distribute(ctx context.Context) error {
 	after := b.after
 	for name, e := range b.entries {
 		if e.latest < b.latest[name] {

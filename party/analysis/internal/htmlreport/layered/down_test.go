@@ -25,11 +25,11 @@ func TestDown(t *testing.T) {
 		width, height := l.Height, l.Width
 		for i, n := range l.Nodes {
 			left, top := n.Y, n.X
-			if left < -slack || top < 0 || left+NodeWidth > width+slack || top+NodeHeight > height {
+			if left < -slack || top < 0 || left+nodeWidth > width+slack || top+nodeHeight > height {
 				t.Fatalf("%v: node %d is outside", edges, i)
 			}
 			for _, o := range l.Nodes[:i] {
-				if math.Abs(left-o.Y) <= NodeWidth && math.Abs(top-o.X) <= NodeHeight {
+				if math.Abs(left-o.Y) <= nodeWidth && math.Abs(top-o.X) <= nodeHeight {
 					t.Fatalf("%v: node %d touches another", edges, i)
 				}
 			}
@@ -40,7 +40,7 @@ func TestDown(t *testing.T) {
 			}
 			for j, p := range l.Routes[i] {
 				for node, n := range l.Nodes {
-					touches := p.Y >= n.Y && p.Y <= n.Y+NodeWidth && p.X >= n.X && p.X <= n.X+NodeHeight
+					touches := p.Y >= n.Y && p.Y <= n.Y+nodeWidth && p.X >= n.X && p.X <= n.X+nodeHeight
 					isStart := j == 0 && node == e.From
 					isEnd := j == len(l.Routes[i])-1 && node == e.To
 					if touches != (isStart || isEnd) {

@@ -10,8 +10,8 @@ import (
 
 // Sizes, in pixels.
 const (
-	NodeWidth  = 164
-	NodeHeight = 44
+	nodeWidth  = 164
+	nodeHeight = 44
 
 	nodeGap = 14
 	// sweeps is the number of back-and-forth passes that arrange makes to order the nodes.
@@ -45,14 +45,14 @@ type vertex struct {
 
 // New lays out a graph from left to right. An edge that would close a cycle with earlier edges
 // points to the left.
-func New(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeWidth, NodeHeight, 120) }
+func New(nodes int, edges []Edge) Layout { return layOut(nodes, edges, nodeWidth, nodeHeight, 120) }
 
 // Wide is like New but leaves wider gaps between the layers for labels.
-func Wide(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeWidth, NodeHeight, 210) }
+func Wide(nodes int, edges []Edge) Layout { return layOut(nodes, edges, nodeWidth, nodeHeight, 210) }
 
 // Down lays out a graph from top to bottom. The result is transposed: the caller must swap X with
 // Y, and Width with Height.
-func Down(nodes int, edges []Edge) Layout { return layOut(nodes, edges, NodeHeight, NodeWidth, 84) }
+func Down(nodes int, edges []Edge) Layout { return layOut(nodes, edges, nodeHeight, nodeWidth, 84) }
 
 func layOut(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layout {
 	forward := acyclic(nodes, edges)

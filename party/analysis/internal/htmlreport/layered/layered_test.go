@@ -22,14 +22,14 @@ func TestRandomGraphs(t *testing.T) {
 		l := New(nodes, edges)
 		touches := func(p Point, node int) bool {
 			n := l.Nodes[node]
-			return p.X >= n.X && p.X <= n.X+NodeWidth && p.Y >= n.Y && p.Y <= n.Y+NodeHeight
+			return p.X >= n.X && p.X <= n.X+nodeWidth && p.Y >= n.Y && p.Y <= n.Y+nodeHeight
 		}
 		for i, n := range l.Nodes {
-			if n.X < 0 || n.Y < -slack || n.X+NodeWidth > l.Width || n.Y+NodeHeight > l.Height+slack {
+			if n.X < 0 || n.Y < -slack || n.X+nodeWidth > l.Width || n.Y+nodeHeight > l.Height+slack {
 				t.Fatalf("%v: node %d is outside", edges, i)
 			}
 			for _, o := range l.Nodes[:i] {
-				if n.X == o.X && math.Abs(n.Y-o.Y) < NodeHeight {
+				if n.X == o.X && math.Abs(n.Y-o.Y) < nodeHeight {
 					t.Fatalf("%v: node %d covers another", edges, i)
 				}
 			}
