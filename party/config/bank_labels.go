@@ -17,10 +17,6 @@ import (
 	"riskprop/party/store"
 )
 
-// LabelFormatFile is an optional file next to the labels file that defines its column names and
-// label values.
-const LabelFormatFile = "labels.yaml"
-
 const (
 	maxLabelsFile = 256 << 20 // bytes
 	maxLabelWords = 200       // maximum number of label values per outcome in labels.yaml
@@ -70,11 +66,9 @@ func recordedPath(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-var labelNames = []string{store.LabelsFile, "labels.xlsx", "labels.parquet"}
-
 // labelFiles returns the files in dir that have a standard label file name, in order of preference.
 func labelFiles(dir string) (paths []string) {
-	for _, name := range labelNames {
+	for _, name := range store.LabelFiles {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
 			paths = append(paths, filepath.Join(dir, name))
 		}
@@ -83,11 +77,11 @@ func labelFiles(dir string) (paths []string) {
 }
 
 // resolveLabelFile finds a labels file that was saved in another format. If path does not exist and
-// its base name is in labelNames, it tries the other labelNames in the same folder. It returns the
-// first file found, or else path.
+// its base name is in [store.LabelFiles], it tries the other names in the same folder. It returns
+// the first file found, or else path.
 func resolveLabelFile(path string) string {
 	present := labelFiles(filepath.Dir(path))
-	usual := slices.Contains(labelNames, filepath.Base(path))
+	usual := slices.Contains(store.LabelFiles, filepath.Base(path))
 	if !usual || present == nil || slices.Contains(present, filepath.Clean(path)) {
 		return path
 	}
@@ -128,11 +122,11 @@ func (s LabelSource) Load() (*ledger.Journal, error) {
 	return journal, journal.Err()
 }
 
-// Read returns the contents of the labels file and the [LabelFormatFile]. format.Data is nil if the
-// latter does not exist.
+// Read returns the contents of the labels file and the [store.LabelFormatFile]. format.Data is nil
+// if the latter does not exist.
 func (s LabelSource) Read() (labels, format ledger.File, err error) {
 	labels.Name = s.Path
-	format.Name = filepath.Join(filepath.Dir(s.Path), LabelFormatFile)
+	format.Name = filepath.Join(filepath.Dir(s.Path), store.LabelFormatFile)
 	labels.Data, err = ReadFile(s.Path, maxLabelsFile)
 	if _, missing := os.Lstat(format.Name); err != nil || errors.Is(missing, fs.ErrNotExist) {
 		return labels, format, err

@@ -51,9 +51,9 @@ func TestParseLabelsFromCaseSystemExport(t *testing.T) {
 func TestFormatOfLinkedLabels(t *testing.T) {
 	bank, dir := t.TempDir(), t.TempDir()
 	for path, text := range map[string]string{
-		filepath.Join(bank, store.LabelsFile): caseExport,
-		filepath.Join(bank, LabelFormatFile):  caseFormat,
-		filepath.Join(dir, "monthly.json"):    "{}",
+		filepath.Join(bank, store.LabelsFile):      caseExport,
+		filepath.Join(bank, store.LabelFormatFile): caseFormat,
+		filepath.Join(dir, "monthly.json"):         "{}",
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

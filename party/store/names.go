@@ -6,6 +6,7 @@ const (
 	TransactionsFile = "transactions.csv"
 	MarginFile       = "margin.csv"      // optional: payments booked just outside the period
 	LabelsFile       = "labels.csv"      // optional: known launderers and accounts already reported
+	LabelFormatFile  = "labels.yaml"     // optional: the columns and words of the labels file beside it
 	ReasonsFile      = "reasons.csv"     // optional: a model's explanations of the initial scores
 	WeakModelFile    = "weak-model.json" // present if that model is hardly better than chance
 
@@ -20,6 +21,9 @@ const (
 	recordFile  = "monthly.json"
 	cacheFolder = ".riskprop-cache"
 )
+
+// LabelFiles lists the names that a labels file can have, in order of preference.
+var LabelFiles = []string{LabelsFile, "labels.xlsx", "labels.parquet"}
 
 // Names of the files in a [CacheDir].
 const (

@@ -238,7 +238,7 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	if n := len(record.Undated); n > 0 {
 		s.Notifier.Notify(client.Warning, "%s without a date; new ones are assigned to %s. "+
 			"If the date column has a different name, set it in %s",
-			human.Count(n, "report"), latest, config.LabelFormatFile)
+			human.Count(n, "report"), latest, store.LabelFormatFile)
 	}
 	return nil
 }

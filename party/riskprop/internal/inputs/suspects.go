@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
 	"riskprop/party/riskprop/internal/datadir"
@@ -52,7 +51,7 @@ func (r *Reader) WrittenSince(since time.Time, record step.Record) (paths []stri
 	inputs := []string{settings.Mapping, r.ConfigFile}
 	months := []store.Month{r.Month}
 	if settings.Learn {
-		format := filepath.Join(filepath.Dir(settings.Labels), config.LabelFormatFile)
+		format := filepath.Join(filepath.Dir(settings.Labels), store.LabelFormatFile)
 		inputs = append(inputs, settings.Labels, format, settings.Experience)
 		for month := range record.Trained {
 			months = append(months, store.Month(month))

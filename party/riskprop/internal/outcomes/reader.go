@@ -58,7 +58,7 @@ func (r *Reader) Read() *Snapshot {
 	defer r.mu.Unlock()
 	source := config.LabelSource{Path: r.config.Monthly.Labels, TrainOn: r.config.Monthly.TrainOn, Monthly: true,
 		EveryLine: r.everyLine, Program: r.Program, Saved: r.kept.path}
-	formatFile := filepath.Join(filepath.Dir(source.Path), config.LabelFormatFile)
+	formatFile := filepath.Join(filepath.Dir(source.Path), store.LabelFormatFile)
 	if r.last != nil && fileDigest(source.Path)+fileDigest(formatFile)+r.kept.stamp() == r.inputs {
 		return r.last // unchanged; avoid loading the labels into memory again
 	}

@@ -114,9 +114,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 
 // bankFiles returns the names of the standard files in a bank's folder.
 func bankFiles() []string {
-	return []string{store.AccountsFile, store.TransactionsFile, store.MarginFile, store.LabelsFile,
-		config.LabelFormatFile, store.ReasonsFile, store.TotalsFile, store.AdjacentFile,
-		store.WeakModelFile, "labels.xlsx", "labels.parquet"}
+	return append([]string{store.AccountsFile, store.TransactionsFile, store.MarginFile, store.LabelFormatFile,
+		store.ReasonsFile, store.TotalsFile, store.AdjacentFile, store.WeakModelFile}, store.LabelFiles...)
 }
 
 func (o Options) path(name string) string { return filepath.Join(string(o.Out), name) }
@@ -219,7 +218,7 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 		}
 		files = append(files, disk.File{Path: j.path(name), Data: labels.Data})
 		if format.Data != nil {
-			files = append(files, disk.File{Path: j.path(config.LabelFormatFile), Data: format.Data})
+			files = append(files, disk.File{Path: j.path(store.LabelFormatFile), Data: format.Data})
 		}
 	}
 	if j.input.Margin != nil {

@@ -14,7 +14,6 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/exampledata"
-	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
@@ -51,9 +50,8 @@ func readData(dir string, rules ledger.Rules) (*bankData, error) {
 			return nil, err
 		}
 		data.Ledgers = append(data.Ledgers, l)
-		for _, name := range []string{store.AccountsFile, store.TransactionsFile, store.MarginFile,
-			store.LabelsFile, "labels.xlsx", "labels.parquet", config.LabelFormatFile, store.ReasonsFile,
-			store.WeakModelFile} {
+		for _, name := range append([]string{store.AccountsFile, store.TransactionsFile, store.MarginFile,
+			store.LabelFormatFile, store.ReasonsFile, store.WeakModelFile}, store.LabelFiles...) {
 			source := filepath.Join(dir, bank, name)
 			if _, err := os.Stat(source); !errors.Is(err, fs.ErrNotExist) {
 				data.files = append(data.files, disk.File{Path: dataPath(bank, name), Text: copyOf(source)})
