@@ -17,7 +17,9 @@ func TestReadTotals(t *testing.T) {
 		t.Errorf("without a folder: ReadTotals = %+v, want zero", got)
 	}
 
-	for _, text := range []string{"", `{"version":1,` + keys[:30], `{"version":2,` + keys, `{"daily":1,` + keys} {
+	for _, text := range []string{
+		"", `{"version":1,` + keys[:30], `{"version":2,` + keys, `{"daily":1,` + keys, `{"control_sum":"n/a",` + keys,
+	} {
 		must(t, Write("totals.json", []byte(text)))
 		if _, err := DecodeTotals("."); !errors.Is(err, errInvalidTotals) {
 			t.Errorf("DecodeTotals of %q = %v, want %v", text, err, errInvalidTotals)

@@ -84,6 +84,10 @@ func TestSameSubject(t *testing.T) {
 	if days.SameSubject(Alarm{Kind: Change, Figure: "rows kept a day"}) || NewFall(9, 1).SameSubject(NewMangled(1)) {
 		t.Error("different alarms have the same subject")
 	}
+	const figures = ": 1, against 9 last month; likely cause: a file is missing"
+	if read(t, `the source "sepa: eu"`+figures).SameSubject(read(t, `the source "sepa: cash"`+figures)) {
+		t.Error("sources whose names begin alike have the same subject")
+	}
 }
 
 // Whatever a record holds must be written back unchanged, or its alarm code would change.
