@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// GroupMarker is the file that access.sh creates in a bank's folder. Only its existence matters.
+	// GroupMarker is the file that access.sh creates in a bank's folder. Its content is ignored.
 	GroupMarker = ".riskprop-group-readable"
 
 	// groupFolder is the required mode of a group-readable folder. With this mode, new entries

@@ -168,9 +168,9 @@ func (o *operator) last(ctx context.Context, stream, subject string) (position, 
 //
 // After a server failure, the common stream can stop copying a member's heads for half a minute or
 // longer. If copying stalls for several seconds, Watch forces a leader change to restart it. If
-// that does not help, or there is no other server, it calls [Retake]. After either repair, report
-// is called with mended set. If the account requires a size limit on the common stream, Watch
-// raises the limit before the stream is full.
+// that does not help, or there is no other server, it acts like [Retake]. After either repair,
+// report is called with mended set. If the account requires a size limit on the common stream,
+// Watch raises the limit before the stream is full.
 func Watch(
 	ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[string]Progress, mended bool, err error),
 ) error {

@@ -84,10 +84,10 @@ func readStoredRun(run store.Run) storedRun {
 
 func (s storedRun) month() string { return cmp.Or(string(s.run.Month()), s.Month) }
 
-// ReadHistory loads the alert snapshots (see [store.FrozenFile]) of this run and the bank's earlier runs.
-// dir is this run's folder, and need not exist. Earlier runs are found in sibling folders, and by
-// following [Earned.Previous] back from the run given to [Result.Follow]. A damaged run is not an
-// error; [Result.Earned] flags it.
+// ReadHistory loads the alert snapshots (see [store.FrozenFile]) of this run and the bank's earlier
+// runs. dir is this run's folder, and need not exist. Earlier runs are found in sibling folders,
+// and by following [Earned.Previous] back from the run given to [Result.Follow]. A damaged run is
+// not an error; [Result.Earned] flags it.
 func (r *Result) ReadHistory(dir string) {
 	dir, _ = filepath.Abs(dir) // fails only if the working directory is unknown
 	r.own.run.Dir = dir

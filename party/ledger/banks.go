@@ -64,7 +64,7 @@ func (r *reader) parseBank(t *table, column int) (*bank, error) {
 	member := slices.Contains(alike, text)
 	if !member && alike != nil {
 		matchesFolded := r.ledger.Rules.Reconcile && folded != ""
-		if matchesFolded || Column(alike, text) >= 0 {
+		if matchesFolded || indexFold(alike, text) >= 0 {
 			return nil, t.errorf(column, "bank %s is spelled %s in the consortium: use the same spelling",
 				Quote(text), printable(alike[0]))
 		}

@@ -15,7 +15,7 @@ func (r *reader) addEdge(t *table, w *row) {
 		return
 	case w.leftOut:
 		counts.LeftOut++
-	case Column(rules.LeaveOut, w.kind) >= 0:
+	case indexFold(rules.LeaveOut, w.kind) >= 0:
 		t.warn("a kind differs only in case from an excluded kind, so it is still included: use the same spelling")
 	}
 	k := w.link()

@@ -25,15 +25,15 @@ type rows struct {
 	multiline      bool // the most recently read row has a line break in a field
 }
 
-// NewRows returns a CSV reader for text. The comma argument is the field delimiter; if it is 0,
-// NewRows picks whichever of ',', ';', tab and '|' is most frequent in the header. A row is valid
+// readRows returns a CSV reader for text. The comma argument is the field delimiter; if it is 0,
+// readRows picks whichever of ',', ';', tab and '|' is most frequent in the header. A row is valid
 // until the next one is read.
-func NewRows(text io.Reader, comma rune) *rows {
+func readRows(text io.Reader, comma rune) *rows {
 	all := tabular.NewLines(text)
 	return newRows(&lineReader{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)
 }
 
-// newRows is like NewRows, for text whose lines end in LF.
+// newRows is like readRows, for text whose lines end in LF.
 func newRows(text io.Reader, comma rune) *rows {
 	buffered := bufio.NewReader(text)
 	if comma == 0 {
@@ -53,8 +53,8 @@ func newRows(text io.Reader, comma rune) *rows {
 	return &rows{Reader: r}
 }
 
-// Column returns the index of name in header, ignoring case, or -1 if it is absent.
-func Column(header []string, name string) int {
+// indexFold returns the index of name in header, ignoring case, or -1 if it is absent.
+func indexFold(header []string, name string) int {
 	return slices.IndexFunc(header, func(other string) bool { return strings.EqualFold(name, other) })
 }
 

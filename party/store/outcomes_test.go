@@ -23,7 +23,8 @@ func TestOutcomesFile(t *testing.T) {
 	wantFiles(t, path+"="+text)
 
 	always := func(OutcomesHeader) bool { return true }
-	if gotHead, got, err := ReadOutcomes(path, always); gotHead != head || !slices.Equal(got, events[:2]) || err != nil {
+	if gotHead, got, err := ReadOutcomes(path, always); gotHead != head || !slices.Equal(got, events[:2]) ||
+		err != nil {
 		t.Errorf("ReadOutcomes = %v, %v, %v; want %v, %v", gotHead, got, err, head, events[:2])
 	}
 

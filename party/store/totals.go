@@ -52,7 +52,7 @@ type Caveat struct {
 // accounts.
 type Figure struct {
 	Value float64 `json:"value"`
-	// Weight is the effective sample size. The relative standard error of Value is about 1/√Weight.
+	// Weight is the effective sample size. Value's relative standard error is about 1/√Weight.
 	Weight float64 `json:"weight"`
 }
 

@@ -6,10 +6,6 @@
 // [Party.Common]. An alert may itself look like such a business. Its payments then link it to
 // another alert only if they are significant for the business and it does not treat ordinary
 // accounts similarly; see [Party.Alike].
-//
-// A program needs only the types that appear in the results of package analysis, such as [Case] and
-// [Flow]. The rest is exported for riskprop's own commands. Programs should start at
-// [riskprop/party/riskprop].
 package cases
 
 import (

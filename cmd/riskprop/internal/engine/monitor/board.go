@@ -68,7 +68,7 @@ func Views(months []Month) (views []month.View) {
 }
 
 // board tracks the open months on a log. It reads incrementally while the invitation is unchanged.
-// The caller must call Close.
+// The caller must call close.
 type board struct {
 	log        bus.Log
 	logName    string // if set, months assigned to other logs are skipped
