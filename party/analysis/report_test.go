@@ -187,6 +187,15 @@ func thirtyAccounts(t *testing.T, score func(i int) ledger.Score) *Result {
 	return newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
 }
 
+func TestReportSeparatesThousandsInCounts(t *testing.T) {
+	r := thirtyAccounts(t, func(int) ledger.Score { return ledger.Score{Initial: 0.5, Final: 0.5} })
+	r.Run.AlertShare = 0.1
+	r.Run.Opened = 12345
+	if want := "12,345 joint scores"; !strings.Contains(string(r.html()), want) {
+		t.Errorf("the report is missing %q", want)
+	}
+}
+
 // When most scores are zero, those accounts tie at a high rank. If one gains a score in the joint
 // run, it must still count as a joint-only alert.
 func TestJointOnlyAmongZeroScores(t *testing.T) {

@@ -55,7 +55,7 @@ func Render(data any, queries template.FuncMap) []byte {
 
 		"superseded": supersededBanner, "whole": human.Integer,
 		"money": human.Money, "roughly": human.Roughly, "percent": human.WholePercent, "share": human.Percent,
-		"list": human.List, "count": human.Count, "capitalize": human.Capitalize, "join": strings.Join,
+		"list": human.List, "count": human.LargeCount, "capitalize": human.Capitalize, "join": strings.Join,
 	}
 	maps.Copy(funcs, queries)
 	return page.Render(earnedText+decisionsText+reportText+caseText, funcs, data)
