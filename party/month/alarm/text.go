@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // These formats are stored in monthly.json, and the code that accepts alarms is a digest of the
@@ -71,18 +72,18 @@ func parse(text string) Alarm {
 	if rest, found := strings.CutPrefix(text, keyText); found {
 		account, reason, _ := strings.Cut(rest, reasonText)
 		account, unfit := strings.CutSuffix(account, unfitText)
-		if f := scan(account, abortText); f != nil {
+		if f := scanAbort(account); f != nil {
 			round, _ := strconv.Atoi(f[2]) // UnmarshalText checks the result
 			return Alarm{Kind: Key, Abort: Abort{By: f[0], Session: f[1], Round: round, Unfit: unfit}, reason: reason}
 		}
 	}
-	if f := scan(text, changeText); f != nil {
+	if f := scanChange(text); f != nil {
 		return Alarm{Kind: Change, Figure: f[0], Now: f[1], Before: f[2], Cause: f[3]}
 	}
-	if f := scan(text, fallText); f != nil {
+	if f := scanFall(text); f != nil {
 		return Alarm{Kind: Fall, Before: f[0], Now: f[1]}
 	}
-	if f := scan(text, mangledText); f != nil {
+	if f := scanMangled(text); f != nil {
 		return Alarm{Kind: Mangled, Now: f[0]}
 	}
 	if text == doublingText {
@@ -91,13 +92,25 @@ func parse(text string) Alarm {
 	return Alarm{}
 }
 
-// scan returns the values that stand in text for the %s verbs of format, or nil if text does not
-// fit. Earlier values are as long as possible, so the first may contain any separator.
-func scan(text, format string) []string {
-	pattern := strings.ReplaceAll(regexp.QuoteMeta(format), "%s", "(.*)")
-	match := regexp.MustCompile("(?s)^" + pattern + "$").FindStringSubmatch(text)
-	if match == nil {
-		return nil
+var (
+	scanAbort   = scanner(abortText)
+	scanChange  = scanner(changeText)
+	scanFall    = scanner(fallText)
+	scanMangled = scanner(mangledText)
+)
+
+// scanner returns a function that finds the values that stand in a text for the %s verbs of format,
+// or nil if the text does not fit. Earlier values are as long as possible, so the first may contain
+// any separator. The pattern is compiled on first use, since most commands read no alarm.
+func scanner(format string) func(text string) []string {
+	pattern := sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile("(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(format), "%s", "(.*)") + "$")
+	})
+	return func(text string) []string {
+		match := pattern().FindStringSubmatch(text)
+		if match == nil {
+			return nil
+		}
+		return match[1:]
 	}
-	return match[1:]
 }
