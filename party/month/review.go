@@ -20,18 +20,16 @@ const (
 // can withdraw with any abort code once it sees the challenge, or fall silent so that an honest
 // member withdraws. So an attempt is counted whoever ended it, and for whatever reason.
 func (f *Fold) markAbandonedKeys(v *View) {
-	abandoned := 0
 	for i := range v.Closed {
 		a := &v.Closed[i]
 		if !f.terms.VerifiedKey || !f.beganKeygen(a.Session) || f.hasScores(a.Session) {
 			continue
 		}
-		abandoned++
 		a.KeyRound = a.round
 		abort := alarm.Abort{By: a.EndedBy, Session: a.Session, Round: a.round, Unfit: a.unfit}
 		a.Warning = abort.String()
 		v.Alarms = append(v.Alarms, alarm.NewKey(abort, a.Reason))
-		v.Review = v.Review || a.unfit || abandoned > freeKeys
+		v.Review = v.Review || a.unfit || len(v.Alarms) > freeKeys
 	}
 }
 

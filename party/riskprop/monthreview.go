@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -156,7 +155,7 @@ func (r monthReview) accept(record *step.Record) (state string, err error) {
 	if err := store.WriteRecord(r.dir, *record); err != nil {
 		return "", err
 	}
-	if outcomes.Fall != nil && slices.Contains(record.Alarms, *outcomes.Fall) {
+	if outcomes.Fall != nil && record.Alarms.Contains(*outcomes.Fall) {
 		if err := r.labels.AcceptFall(outcomes); err != nil {
 			return "", err
 		}

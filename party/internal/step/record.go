@@ -120,7 +120,7 @@ func (r Record) AlarmCode() string {
 // acceptance if the alarm is new.
 func (r *Record) AddAlarm(a alarm.Alarm, old Record) {
 	r.Alarms = append(r.Alarms, a)
-	if !slices.Contains(old.Alarms, a) {
+	if !old.Alarms.Contains(a) {
 		r.Accepted = ""
 	}
 }
@@ -142,7 +142,7 @@ func (r Record) Rebuilt(in Inputs, alarms alarm.List) Record {
 	if r.Session != "" && r.Attempt.Session == "" {
 		next.Attempt = Attempt{Session: r.Session, Export: r.Export}
 	}
-	isNew := func(a alarm.Alarm) bool { return !slices.Contains(r.Alarms, a) }
+	isNew := func(a alarm.Alarm) bool { return !r.Alarms.Contains(a) }
 	if next.Export == r.Export && !slices.ContainsFunc(alarms, isNew) {
 		next.Accepted = r.Accepted
 	}

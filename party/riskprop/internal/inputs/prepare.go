@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"riskprop/party/client"
 	"riskprop/party/export"
@@ -89,7 +88,7 @@ func (b *Builder) hasRunWithout(a alarm.Alarm, month store.Month, dir string) bo
 	}
 	_, sameFiles := b.Exports.contentDigest(month, stored, old)
 	damaged := store.CheckData(stored, store.TransactionsFile) != nil
-	return sameFiles && (damaged || samePayments(dir, stored)) && !slices.Contains(old.Alarms, a)
+	return sameFiles && (damaged || samePayments(dir, stored)) && !old.Alarms.Contains(a)
 }
 
 // TryExport checks that the month's export can be converted. It returns any alarms and discards the
