@@ -25,28 +25,25 @@ type rows struct {
 	multiline      bool // the most recently read row has a line break in a field
 }
 
-// readRows returns a CSV reader for text. The comma argument is the field delimiter; if it is 0,
-// readRows picks whichever of ',', ';', tab and '|' is most frequent in the header. A row is valid
-// until the next one is read.
-func readRows(text io.Reader, comma rune) *rows {
+// delimiterOf returns whichever of ',', ';', tab and '|' is most frequent in the header of text.
+func delimiterOf(text io.Reader) rune {
 	all := tabular.NewLines(text)
-	return newRows(&lineReader{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)
-}
-
-// newRows is like readRows, for text whose lines end in LF.
-func newRows(text io.Reader, comma rune) *rows {
-	buffered := bufio.NewReader(text)
-	if comma == 0 {
-		start, _ := buffered.Peek(buffered.Size()) // a later read reports any error again
-		header, _, _ := strings.Cut(strings.TrimSpace(string(start)), "\n")
-		comma = ','
-		for _, other := range ";\t|" {
-			if strings.Count(header, string(other)) > strings.Count(header, string(comma)) {
-				comma = other
-			}
+	buffered := bufio.NewReader(&lineReader{next: func() ([]byte, error) { return all.Next(math.MaxInt) }})
+	start, _ := buffered.Peek(buffered.Size()) // reading the rows reports any error again
+	header, _, _ := strings.Cut(strings.TrimSpace(string(start)), "\n")
+	comma := ','
+	for _, other := range ";\t|" {
+		if strings.Count(header, string(other)) > strings.Count(header, string(comma)) {
+			comma = other
 		}
 	}
-	r := csv.NewReader(buffered)
+	return comma
+}
+
+// newRows returns a CSV reader for text whose lines end in LF, with the field delimiter comma. A
+// row is valid until the next one is read.
+func newRows(text io.Reader, comma rune) *rows {
+	r := csv.NewReader(text)
 	r.Comma = comma
 	r.ReuseRecord = true
 	r.TrimLeadingSpace = comma != '\t'

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/internal/snapshot"
+	"riskprop/party/ledger/warning"
 	"riskprop/party/partytest/long"
 )
 
@@ -84,5 +85,16 @@ func TestSnapshotCoversAllFields(t *testing.T) {
 		if kind.NumField() != want {
 			t.Errorf("%v has %d fields, and its snapshot was written for %d", kind, kind.NumField(), want)
 		}
+	}
+}
+
+func TestRenameFilesWithCommonPrefix(t *testing.T) {
+	list := warning.List{
+		warning.At(warning.Data, "data.1", 2, "a"), warning.In(warning.Data, "data", "b"),
+		warning.In(warning.Data, "data.2", "c"), warning.In(warning.Data, "other", "d"),
+	}
+	renameFiles([]string{"data.1", "data", "data.2"}, []string{"A", "T", "M"}, list)
+	if got, want := list.Texts(), []string{"A:2: a", "T: b", "M: c", "other: d"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

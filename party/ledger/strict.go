@@ -21,7 +21,7 @@ var errNotStrict = errors.New("not strict CSV")
 
 // openStrict opens f as strict CSV, for protocol 4.
 func openStrict(f Input, columns []string, required int) (*table, error) {
-	comma, source := readRows(io.LimitReader(textOf(f), 1<<14), 0).Comma, textOf(f)
+	comma, source := delimiterOf(io.LimitReader(textOf(f), 1<<14)), textOf(f)
 	text := &strictText{lines: tabular.NewLines(source), comma: byte(comma)}
 	name, _ := f.Open()
 	t := &table{rows: newRows(&lineReader{next: text.nextRecord}, comma), Name: name, Columns: columns, text: text,
