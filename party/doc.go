@@ -10,7 +10,7 @@
 // # The five packages that a program needs
 //
 //   - [riskprop/party/riskprop] is the entry point. It runs a month, one party, an audit, a worker,
-//     or all banks on an embedded server. The other four define its inputs and results.
+//     or all banks in one process. The other four define its inputs and results.
 //   - [riskprop/party/config] reads and verifies configurations, session files and invitations.
 //   - [riskprop/party/ledger] defines a bank's input: its accounts and payments. A ledger is
 //     private to the bank, unlike the shared log.

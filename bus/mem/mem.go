@@ -6,7 +6,7 @@
 // thus simulate both kinds of write failure: one that stores nothing, and one that stores the
 // record but reports an error.
 //
-// The package uses no clocks or timers. Appending a head wakes any waiting Tail, and heads are
+// The package has no clock of its own. Appending a head wakes any waiting Tail, and heads are
 // ordered by when Append acquired the store's lock. Parts also consume sequence numbers, so the
 // heads' numbers have gaps, as bus.Log permits.
 //
@@ -20,12 +20,16 @@ import (
 	"fmt"
 	"sort"
 	"sync"
+	"time"
 
 	"riskprop/bus"
 )
 
 // Store holds the records of one log. Create it with NewStore. It is safe for concurrent use.
 type Store struct {
+	// Now, if set before the first Append, supplies the Time of each head.
+	Now func() time.Time
+
 	mu      sync.Mutex
 	records []bus.Record   // all records, in write order
 	index   map[string]int // maps a subject to its index in records
@@ -70,6 +74,9 @@ func (s *Store) put(subject string, data []byte) error {
 	r := bus.Record{Subject: subject, Data: bytes.Clone(data)}
 	if bus.Match(bus.Heads, subject) {
 		r.Seq = uint64(len(s.records)) + 1
+		if s.Now != nil {
+			r.Time = s.Now().UTC()
+		}
 		s.heads = append(s.heads, r)
 		close(s.grown)
 		s.grown = make(chan struct{})

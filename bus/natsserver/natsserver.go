@@ -15,7 +15,9 @@
 // nats-server skips any stream that it fails to open, so the log would appear to be incomplete.
 // Start and StartFile return an error instead.
 //
-// No other package runs nats-server.
+// No other package runs nats-server. Importing it registers /debug/pprof/ and /debug/vars on
+// http.DefaultServeMux. These publish the command line and profiles of the process, so a program
+// that imports this package must serve HTTP from a mux of its own.
 //
 // A program needs [Start], [Config] and [Server] to embed a server for a demo or a test. The rest
 // is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"riskprop/bus/serverconf"
+	"riskprop/party/partytest/hermetic"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
@@ -212,5 +213,26 @@ func TestMaxMembersAgree(t *testing.T) {
 	long.NoRace(t)
 	if serverconf.MaxMembers != schema.MaxMembers {
 		t.Errorf("%d members on the servers, %d in a roster", serverconf.MaxMembers, schema.MaxMembers)
+	}
+}
+
+// TestLibraryRegistersNoHandlers checks that no public package adds a handler to
+// http.DefaultServeMux, except those whose purpose is to run nats-server.
+func TestLibraryRegistersNoHandlers(t *testing.T) {
+	t.Parallel()
+	servers := []string{"bus/natsserver", "bus/serverconf/servertest", "party/partytest/testbed"}
+	registering := []string{"expvar", "net/http/pprof", "golang.org/x/net/trace"}
+	args := append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, publicPackages(t)...)
+	out, err := hermetic.Go(args...).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(out)) {
+		linked := strings.Fields(line)
+		folder := strings.TrimPrefix(linked[0], module+"/")
+		got := slices.DeleteFunc(linked, func(path string) bool { return !slices.Contains(registering, path) })
+		if want := slices.Contains(servers, folder); (len(got) > 0) != want {
+			t.Errorf("%s links %q; want handlers: %v", folder, got, want)
+		}
 	}
 }

@@ -23,7 +23,7 @@ func (c *Consortium) WriteEvidence(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	log, err := c.server.Open(ctx, auditorName)
+	log, err := c.open(ctx, auditorName)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
@@ -270,5 +271,19 @@ func TestLocalWarnsOfIsolatedBank(t *testing.T) {
 		if got := strings.Contains(report, `id="isolated"`); got != (name == "alice") {
 			t.Errorf("the report of %s has a warning: %v", name, got)
 		}
+	}
+}
+
+// The log in memory needs no temporary folder, and its evidence has the times of the heads.
+func TestLocalEvidenceHasTimes(t *testing.T) {
+	evidence := filepath.Join(t.TempDir(), "run.rplog")
+	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
+	start := time.Now().Truncate(time.Second)
+	l := riskprop.Local{Banks: exampleBanks(), Parameters: riskprop.Parameters{KeyBits: 512}, Evidence: evidence}
+	must(l.Run(t.Context()))
+	end := time.Now()
+	s := must(riskprop.Audit(t.Context(), riskprop.AuditOptions{Files: []string{evidence}})).Sessions[0]
+	if !s.Holds || s.Began.Before(start) || !s.Ended.After(s.Began) || s.Ended.After(end) {
+		t.Errorf("holds: %v, from %v to %v; want it between %v and %v", s.Holds, s.Began, s.Ended, start, end)
 	}
 }

@@ -1,15 +1,13 @@
-// Package local runs the parties of all banks in this process, on an embedded server, one session
-// at a time. riskprop.Local uses it to perform a complete run in one call.
-//
-// This package is exported for riskprop's own commands. Programs should use
-// [riskprop/party/riskprop].
-package local
+// Package embedded runs the NATS server of demo and bench. It is not part of the library, because
+// importing nats-server registers handlers on http.DefaultServeMux.
+package embedded
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync/atomic"
 
 	"github.com/rs/zerolog"
@@ -20,8 +18,9 @@ import (
 	"riskprop/party/config"
 )
 
-// logServer is an in-process NATS server that stores the log in a temporary folder.
-type logServer struct {
+// Server is an in-process NATS server that stores the log in a temporary folder.
+type Server struct {
+	banks    []string
 	dir      string
 	server   *natsserver.Server
 	logger   zerolog.Logger
@@ -29,14 +28,14 @@ type logServer struct {
 	stopping atomic.Bool
 }
 
-// startServer starts a server and creates a log with banks as its members. The caller must call
-// Stop.
-func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*logServer, error) {
+// Start starts a server and creates a log with banks as its members. The server opens no port. The
+// caller must call Stop.
+func Start(ctx context.Context, banks []string, logger zerolog.Logger) (*Server, error) {
 	dir, err := os.MkdirTemp("", "riskprop-log-*")
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a folder for the log: %w", err)
 	}
-	s := &logServer{dir: dir}
+	s := &Server{banks: banks, dir: dir}
 	s.logger = logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
 		if s.stopping.Load() {
 			// The server logs a warning if it shuts down while copying heads between streams. This
@@ -48,39 +47,45 @@ func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*l
 	if err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}
-	if err := s.createLog(ctx, banks); err != nil {
+	if err := s.prepareLog(ctx); err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}
 	return s, nil
 }
 
-func (s *logServer) createLog(ctx context.Context, banks []string) error {
+// prepareLog creates the streams and consumers that the banks and auditors need, if missing.
+func (s *Server) prepareLog(ctx context.Context, auditors ...string) error {
 	connection, err := jet.ConnectInProcess(s.server, "operator", s.asyncError("operator"))
 	if err != nil {
 		return err
 	}
 	defer connection.Close()
-	return jet.Prepare(ctx, connection,
-		jet.LogConfig{Name: config.DefaultLog, Members: banks, Auditors: []string{auditorName}})
+	return jet.Prepare(ctx, connection, jet.LogConfig{Name: config.DefaultLog, Members: s.banks, Auditors: auditors})
 }
 
-// Open connects the named bank, or the auditor, to the log.
-func (s *logServer) Open(ctx context.Context, bank string) (bus.Log, error) {
-	connection, err := jet.ConnectInProcess(s.server, bank, s.asyncError(bank))
+// Open connects the named party to the log. A party that is not one of the banks is an auditor.
+func (s *Server) Open(ctx context.Context, name string) (bus.Log, error) {
+	isAuditor := !slices.Contains(s.banks, name)
+	if isAuditor {
+		if err := s.prepareLog(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	connection, err := jet.ConnectInProcess(s.server, name, s.asyncError(name))
 	if err != nil {
 		return nil, err
 	}
 	s.closers = append(s.closers, connection.Close)
-	return jet.New(ctx, connection, jet.Config{Stream: config.DefaultLog, Party: bank, Auditor: bank == auditorName})
+	return jet.New(ctx, connection, jet.Config{Stream: config.DefaultLog, Party: name, Auditor: isAuditor})
 }
 
 // asyncError returns a handler that logs the named connection's asynchronous errors.
-func (s *logServer) asyncError(name string) func(error) {
+func (s *Server) asyncError(name string) func(error) {
 	return func(err error) { s.logger.Debug().Str("connection", name).Err(err).Msg("nats") }
 }
 
 // Stop closes the connections, stops the server and removes the store.
-func (s *logServer) Stop() error {
+func (s *Server) Stop() error {
 	s.stopping.Store(true)
 	for _, closeConnection := range s.closers {
 		closeConnection()
