@@ -138,3 +138,27 @@ func joinedBank(t *testing.T) string {
 	run("join", in("op", "invitation.txt"), "--config", in("alice", "config.yaml"), "--fingerprint", run(invite...))
 	return in("alice", "config.yaml")
 }
+
+// A bank that crashes must be back before the others continue without it.
+func TestGraceOutlastsARestart(t *testing.T) {
+	t.Parallel()
+	// Kubernetes doubles the delay before a Job's next pod, up to six minutes. No manifest can
+	// change that.
+	delays := map[string]time.Duration{"a Kubernetes Job": 6 * time.Minute}
+	for _, unit := range globConfigs(t, "systemd/*.service") {
+		delay, err := time.ParseDuration(strings.Replace(submatch(t, unit, `^RestartSec=(.+)`), "min", "m", 1))
+		clitest.Check(t, err)
+		delays[unit] = delay
+	}
+	for _, template := range []string{"configs/monthly.yaml", "configs/neighbourhood.yaml"} {
+		text := strings.ReplaceAll(readPage(t, template), "MONTH", "2026-12")
+		session, err := config.ParseSession(template, []byte(text))
+		clitest.Check(t, err)
+		for unit, delay := range delays {
+			// The restarted party also needs time to read its data and the log.
+			if session.Grace < 2*delay {
+				t.Errorf("%s has a grace of %v, and %s restarts after %v", template, session.Grace, unit, delay)
+			}
+		}
+	}
+}
