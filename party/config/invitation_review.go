@@ -106,6 +106,10 @@ type TermWarning struct {
 	Months
 	Term   string `json:"term"`
 	Detail string `json:"detail"`
+
+	// NeedsAccept reports whether the warning is new: the party has accepted an invitation, and
+	// checking that one again would not cause it.
+	NeedsAccept bool `json:"needs_accept"`
 }
 
 // Check returns an error unless v extends the accepted invitation and lists only the party's own
@@ -122,6 +126,29 @@ func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 	if err := r.checkKeys(v); err != nil {
 		return nil, err
 	}
+	warnings := r.warnings(v)
+	if r.Accepted == nil {
+		return warnings, nil
+	}
+	// Review the accepted invitation under the identity that it lists, which the party may have
+	// replaced since.
+	again := r
+	again.Self = r.Accepted.latest(r.Self.Name)
+	recurring := again.warnings(r.Accepted)
+	for i, w := range warnings {
+		warnings[i].NeedsAccept = !slices.ContainsFunc(recurring, w.isPartOf)
+	}
+	return warnings, nil
+}
+
+// isPartOf reports whether other is the same warning as w, for at least the same months.
+func (w TermWarning) isPartOf(other TermWarning) bool {
+	return w.Term == other.Term && w.Detail == other.Detail &&
+		other.Contains(w.From) && other.Contains(cmp.Or(w.Until, lastMonth))
+}
+
+// warnings compares v, which must extend the accepted invitation, with that invitation.
+func (r Review) warnings(v *Invitation) []TermWarning {
 	var warnings []TermWarning
 	first := cmp.Or(r.Accepted, v).firstTerms(r.Self.Name)
 	c := comparison{Review: r, offered: v, before: first, codeChanges: make(map[[2]int][]string)}
@@ -139,7 +166,7 @@ func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 		}
 		warnings = append(warnings, c.run()...)
 	}
-	return append(mergeWarnings(warnings), r.unusedKeys(v)...), nil
+	return append(mergeWarnings(warnings), r.unusedKeys(v)...)
 }
 
 // firstTerms returns the terms of the first month that lists the named party, or nil.

@@ -38,7 +38,7 @@ func TestRepeatOfAForgottenMonth(t *testing.T) {
 
 	fingerprint := l.invite("--repeat", name)
 	for bank, want := range map[string]bool{"alice": true, "bob": false} {
-		joined := output(bank, "join", l.path("operator/invitation.txt"), "--fingerprint", fingerprint)
+		joined := output(bank, "join", l.path("operator/invitation.txt"), "--fingerprint", fingerprint, "--accept")
 		if strings.Contains(joined, `"from":"`+name+`","until":"`+name+`","term":"forgotten"`) != want {
 			t.Errorf("%s joins with %s", bank, joined)
 		}

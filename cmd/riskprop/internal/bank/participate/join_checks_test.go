@@ -40,8 +40,9 @@ func TestJoinRefusesForeignKeys(t *testing.T) {
 	l.invite(append(l.publicFiles("alice", "charlie"), l.path("other/bob.pub.yaml"), "--from=2025-11")...)
 	fingerprint := l.invite(append(l.publicFiles(founders()...), "--from=2025-12")...)
 	before := l.files(".")
-	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint)
-	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint, "--former", l.path("alice/alice.pub.yaml"))
+	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint, "--accept")
+	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint, "--accept",
+		"--former", l.path("alice/alice.pub.yaml"))
 	if got := l.joinWith(cli.StatusOK, "alice", sentInvitation, fingerprint, "--dry-run"); !warnsOf(t, got, "keys") {
 		t.Errorf("alice is not warned: %+v", got)
 	}
@@ -75,8 +76,8 @@ func TestJoinAfterLosses(t *testing.T) {
 	l.replaceBob("2025-04", identity...)
 	l.write("unused.pub.yaml", l.read("bob/bob.pub.yaml"))
 	fingerprint := l.replaceBob("2025-04", identity...)
-	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint)
-	l.joinWith(cli.StatusOK, "bob", sentInvitation, fingerprint, "--former", l.path("unused.pub.yaml"))
+	l.joinWith(cli.StatusFailed, "bob", sentInvitation, fingerprint, "--accept")
+	l.joinWith(cli.StatusOK, "bob", sentInvitation, fingerprint, "--accept", "--former", l.path("unused.pub.yaml"))
 	l.join(l.amend("2025-05", "0.8", "0.5"), "bob")
 
 	got := l.joinWith(cli.StatusOK, "bob", sentInvitation, l.replaceBob("2025-06", "bob"))
@@ -106,13 +107,13 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 		{Months: config.Months{From: "2025-02", Until: "2025-02"}, Threshold: 2, Members: five},
 		{Months: config.Months{From: "2025-03"}, Threshold: 1, Members: five},
 	}
-	joined := l.joinWith(cli.StatusOK, "alice", sentInvitation, want.Digest)
+	joined := l.joinWith(cli.StatusOK, "alice", sentInvitation, want.Digest, "--accept")
 	if !warnsOf(t, joined, "threshold") {
 		t.Errorf("no warning: %+v", joined)
 	}
 	for _, call := range [][]string{
 		{"operator", "invite", "--verbose"}, {"alice", "doctor"},
-		{"bob", "join", l.path(sentInvitation), "--fingerprint", want.Digest},
+		{"bob", "join", l.path(sentInvitation), "--fingerprint", want.Digest, "--accept"},
 	} {
 		threshold := "2025-03 on:\n  Banks: alice, bob, charlie, dora and erin. Any 2 "
 		if call[1] == "doctor" {

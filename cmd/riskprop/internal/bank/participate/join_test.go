@@ -85,7 +85,8 @@ func TestJoin(t *testing.T) {
 
 	l.write("mailed.txt", "\ufeff"+strings.ReplaceAll(l.read(sent), "\n", "\r\n"))
 	for _, name := range []string{"dora", "alice"} {
-		l.joinWith(cli.StatusOK, name, "mailed.txt", strings.ToUpper(strings.ReplaceAll(second, "-", " ")))
+		l.joinWith(cli.StatusOK, name, "mailed.txt", strings.ToUpper(strings.ReplaceAll(second, "-", " ")),
+			"--accept")
 		if got := l.config(name).Invitation.Fingerprint(); got != second {
 			t.Errorf("%s has accepted %s", name, got)
 		}

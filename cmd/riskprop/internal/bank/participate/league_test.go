@@ -158,7 +158,7 @@ func (l *league) join(fingerprint string, names ...string) {
 	l.t.Helper()
 	for _, name := range names {
 		clitest.MustRun(l.t, "join", l.path("operator/invitation.txt"), "--fingerprint", fingerprint,
-			"--config", l.path(name+"/config.yaml"))
+			"--accept", "--config", l.path(name+"/config.yaml"))
 	}
 }
 

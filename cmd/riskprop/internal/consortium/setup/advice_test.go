@@ -87,7 +87,7 @@ func (w workspace) accepted(party string) *config.Invitation {
 
 func (w workspace) join(status int, party string) string {
 	w.Helper()
-	return w.run(status, "join op/invitation.txt -c "+party+" --fingerprint "+w.accepted("op").Fingerprint())
+	return w.run(status, w.joinLine(party)+" --accept")
 }
 
 // terms makes party join, and returns the terms that it then has for month.

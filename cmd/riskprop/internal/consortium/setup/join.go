@@ -33,6 +33,7 @@ type JoinOptions struct {
 	Fingerprint string   `required:"" placeholder:"F" help:"Invitation fingerprint, short or full, received over another channel."`
 	Config      string   `default:"config.yaml" placeholder:"FILE" help:"The party's configuration (default: ${default})."`
 	Former      []string `sep:"none" placeholder:"FILE" help:"Public file of a former identity of this party."`
+	Accept      bool     `help:"Agree to the changes that cause a warning. Read them first."`
 	DryRun      bool     `help:"Show what would change, and write nothing."`
 	ui.Format
 }
@@ -61,6 +62,13 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	if err := j.review(ctx); err != nil {
 		return fmt.Errorf("%s: %w", o.File, err)
+	}
+	if terms := j.report.termsToAccept(); terms != nil && !o.Accept {
+		if !o.DryRun {
+			return errors.Join(u.Report(j.report), fmt.Errorf("%s has not joined, because of the warnings about %s: "+
+				"if you agree to these changes, run the same command with --accept", p.Name, human.List(terms)))
+		}
+		u.Note("joining needs --accept, because of the warnings about %s", human.List(terms))
 	}
 	if o.DryRun {
 		return u.Report(j.report)
@@ -111,6 +119,16 @@ type joinReport struct {
 	Absences   []config.MonthlyAbsence   `json:"absences"`
 	Ceilings   []config.MonthlyCeilings  `json:"ceilings"`
 	Warnings   []config.TermWarning      `json:"warnings"`
+}
+
+// termsToAccept returns the distinct terms of the warnings that need --accept.
+func (r joinReport) termsToAccept() (terms []string) {
+	for _, w := range r.Warnings {
+		if w.NeedsAccept && !slices.Contains(terms, w.Term) {
+			terms = append(terms, w.Term)
+		}
+	}
+	return terms
 }
 
 // review returns an error if the party must reject the invitation. Otherwise it fills in j.report
