@@ -12,9 +12,9 @@ import (
 // agree is the round in which every member broadcasts its manifest, its account count and a
 // commitment to its input; see PROTOCOL.md, section 3.1.
 //
-// Each party also sends itself its ledger digest, its [ledger.Rules.HubLimit] and the tags (keyed
-// hashes) of its transactions. After a restart, it uses this message to reject changed input and to
-// restore the original hub limit.
+// Each party also sends itself its ledger digest, its [header] and the tags (keyed hashes) of its
+// transactions. After a restart, it uses this message to reject changed input and to restore the
+// original header.
 type agree struct{ *setup }
 
 const maxAnnouncement = 16 << 10 // maximum size of an encoded schema.Announcement, in bytes
@@ -36,7 +36,7 @@ func (r *agree) Plan() party.Plan {
 		plan.Messages = append(plan.Messages,
 			party.Message{From: from, To: party.Everybody, Width: 1, Min: 1, Max: maxAnnouncement, Whole: true},
 			party.Message{From: from, To: from, Width: tagWidth, Min: 1, Max: 1 + r.n*int(r.Manifest.MaxEdges),
-				Whole: true, Pinned: r.Manifest.Neighbourhood})
+				Whole: true, Pinned: r.Manifest.Neighbourhood || opensOnlyAlerts(r.Manifest)})
 	}
 	if !r.Manifest.OwnKey() {
 		r.planTags(&plan)
@@ -60,13 +60,13 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		if !yield(party.Chunk{To: party.Everybody, Data: schema.Encode(announcement)}, nil) {
 			return
 		}
-		limit, resumed := readHeader(s.Restored(r.self), digest)
-		if !resumed && r.Manifest.Neighbourhood {
-			limit = r.Ledger.Rules.HubLimit
+		choices, resumed := readHeader(s.Restored(r.self), digest)
+		if !resumed {
+			choices = r.newHeader()
 		}
 		all := r.sharedEntries()
 		message := make([]byte, (1+len(all.entries))*tagWidth)
-		own := tags(message[copy(message, newHeader(digest, limit)):])
+		own := tags(message[copy(message, choices.encode(digest)):])
 		r.putTags(own, s, all)
 		for peer := range r.n {
 			if peer == r.self && !yield(party.Chunk{To: peer, Data: message}, nil) {
@@ -112,12 +112,13 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 	next := &match{setup: r.setup, announced: announced}
 	if in.Self >= 0 {
 		own := in.Private[in.Self]
-		limit, sameData := readHeader(own, r.Ledger.Digest())
+		choices, sameData := readHeader(own, r.Ledger.Digest())
 		if !sameData {
 			return nil, fmt.Errorf("%w: the data of %s %w: restore the original files, or start a new session",
 				party.ErrInput, r.Ledger.Bank, ErrOtherData)
 		}
-		next.setup = r.withRules(r.Ledger.Rules.WithHubLimit(limit))
+		next.setup = r.withRules(r.Ledger.Rules.WithHubLimit(choices.limit))
+		next.blend = choices.blend
 		next.own = own[tagWidth:]
 	}
 	if err := r.checkCeilings(announced); err != nil {

@@ -12,6 +12,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/crypto/sample"
 	"riskprop/party/ledger"
+	"riskprop/party/plain"
 	"riskprop/schema"
 )
 
@@ -34,7 +35,7 @@ func opensOnlyAlerts(m schema.PropagateManifest) bool { return m.AlertShare > 0 
 func (s *setup) alertValueBits() int { return Rules(s.Manifest).AlertBits() + ladder.Fraction }
 
 // scale holds the coefficients that map an account's encrypted value y to its alert value, base +
-// factor·y. The zero scale prevents an account from becoming an alert.
+// factor·y. An account whose slope is 0 gets no joint score.
 type scale struct {
 	base   uint64  // constant term, in units of 2^-ladder.Fraction
 	factor uint64  // multiplier of y, in units of 2^-factorBits; the flow method multiplies by 1
@@ -43,10 +44,10 @@ type scale struct {
 
 // scaleOf returns the alert value coefficients for one of this party's accounts.
 func (a *agreed) scaleOf(account int) scale {
-	if a.withheld[account] {
-		return scale{}
-	}
 	base, slope := a.Ledger.Rules.AlertScale(a.Ledger.Accounts[account])
+	if slope == 0 || a.withheld[account] {
+		return scale{base: a.filler}
+	}
 	slope = a.selection.hubs.Damp(account, slope)
 	base = min(base+float64(slope*a.selection.privateOf(account)), 1<<limitBits)
 	factor := a.unscaled(account, big.NewInt(int64(math.Ldexp(slope, factorBits))))
@@ -55,6 +56,37 @@ func (a *agreed) scaleOf(account int) scale {
 		factor.SetInt64(1 << (limitBits + factorBits))
 	}
 	return scale{uint64(math.Ldexp(base, ladder.Fraction)), factor.Uint64(), slope}
+}
+
+// fillerValue returns the alert value for the accounts that get no joint score because they are
+// reported or withheld. With a value of their own they could be counted in the public flags, so
+// they take that of a typical account: the median among those that the budget does not cover.
+//
+// The values come from the bank's own data, without the risk that arrives through other banks. They
+// are therefore lower bounds, and the filler can displace an alert only in a tie.
+func (a *agreed) fillerValue() uint64 {
+	l := a.Ledger.Without(a.report.Dropped)
+	isForeign := func(e ledger.Edge) bool { return e.Source.Bank != l.Bank }
+	var values []float64
+	for account, score := range plain.Alone(l, isForeign).Run(a.plainOptions())[0].Scores {
+		value := score.Final
+		if l.Rules.Neighbourhood {
+			value = score.G
+		}
+		if base, slope := l.Rules.AlertScale(l.Accounts[account]); slope > 0 && !a.withheld[account] {
+			values = append(values, base+float64(slope*value))
+		}
+	}
+	filler, _ := l.Rules.AlertScale(ledger.Account{})
+	if values != nil {
+		slices.Sort(values)
+		spare := max(len(values)-a.Manifest.Budget(a.accounts()), 0)
+		if a.Manifest.Budget(a.accounts()) == a.accounts() { // no account can be displaced
+			spare = len(values)
+		}
+		filler = values[spare/2]
+	}
+	return uint64(math.Ldexp(min(filler, 1<<limitBits), ladder.Fraction))
 }
 
 // addBases completes the encrypted alert values in v by adding each account's scale.base. The
@@ -122,14 +154,16 @@ func (a *agreed) alertsOf(descent ladder.Descent, numbers []uint64) ([]ledger.Sc
 		at := a.selection.account(int(position))
 		s := a.scaleOf(at)
 		joint := numbers[i] - s.base // underflow fails the range check below
-		if s.slope == 0 || joint > uint64(a.maxValue())*s.factor>>(factorBits-ladder.Fraction)+uint64(a.Key.Threshold) {
+		if joint > uint64(a.maxValue())*s.factor>>(factorBits-ladder.Fraction)+uint64(a.Key.Threshold) {
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range", at+1))
 		}
 		if !descent.Fits(i, numbers[i]) {
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range for the "+
 				"comparisons that selected it", at+1))
 		}
-		out[at] = a.score(at, math.Ldexp(float64(joint), -ladder.Fraction)/s.slope)
+		if s.slope > 0 { // a reported or withheld account keeps its local score, even if it is chosen
+			out[at] = a.score(at, math.Ldexp(float64(joint), -ladder.Fraction)/s.slope)
+		}
 	}
 	return out, nil
 }

@@ -208,7 +208,10 @@ func testAlertsEqualPlain(t *testing.T, version uint8) {
 			t.Errorf("%+v: the auditor counts %v", test, auditor.Report.Alerts)
 		}
 		for i, count := range auditor.Report.Alerts {
-			joint := slices.DeleteFunc(slices.Clone(done[i].Scores), func(s ledger.Score) bool { return s.Local })
+			joint := slices.DeleteFunc(slices.Clone(done[i].Scores), func(s ledger.Score) bool {
+				filler := test.share == schema.ShareUnit && s.Initial == 1 // chosen, since the budget covers it
+				return s.Local && !filler
+			})
 			if count.Released != len(joint) || count.Released > count.Budget || count.Accounts != len(done[i].Scores) {
 				t.Errorf("%+v: the auditor counts %+v, the bank has %d alerts", test, count, len(joint))
 			}
@@ -238,7 +241,8 @@ func TestAlertOfTheLargestHub(t *testing.T) {
 
 func TestWithheldAccountsAreNotAlerts(t *testing.T) {
 	long.NoRace(t)
-	banks := [3]books{{"a,0.9\nb,0.1\n", paymentFromBob("a", "5"), ""}, {"x,0.8\n", paymentFromBob("a", "5"), ""}}
+	payment := paymentFromBob("a", "5")
+	banks := [3]books{{"a,0.9\nb,0.1\nc,0.05\n", payment, ""}, {"x,0.8\n", payment, ""}}
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.MinSources = 2 })
 	done := s.finish(s.readers(s.log(t))...)[0]
 	if a, b := done.Scores[0], done.Scores[1]; a.Basis() != ledger.BasisAlone || b.Basis() != ledger.BasisJoint {

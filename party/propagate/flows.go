@@ -15,6 +15,7 @@ type agreed struct {
 	announced []int   // number of accounts announced by each member
 	flows     []flows // this party's network in each period; nil for an auditor
 	withheld  []bool  // whether min_sources suppresses each local account's final score
+	filler    uint64  // alert value of the reported and withheld accounts
 	selection selection
 	report    Report
 }

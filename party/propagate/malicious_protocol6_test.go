@@ -448,35 +448,6 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 	}
 }
 
-// All banks are honest, and alice's only risk is her hidden reports. A reported account has the
-// alert value 0, and all her others land on one step, so the public counts show how many reports
-// she hides.
-func TestFlagsCountHiddenReports(t *testing.T) {
-	long.NoRace(t)
-	for _, reports := range []int{0, 7} {
-		accounts := "id,risk_score,private_score\n"
-		for i := range 100 {
-			private := ""
-			if i < reports {
-				private = "1"
-			}
-			accounts += fmt.Sprintf("a%02d,0,%s\n", i, private)
-		}
-		ledgers := readBooks(t, neighbourhood(0), [3]books{})
-		var err error
-		ledgers[0], err = ledgertest.Read(neighbourhood(0), "alice", threeBanks(), ledger.File{Data: []byte(accounts)},
-			ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n")})
-		if err != nil {
-			t.Fatal(err)
-		}
-		s := newSession6(t, ledgers, func(m *schema.PropagateManifest) { m.KeyBits = 256 })
-		public := s.finish(s.readers(s.log(t))...)[3].Report.Alerts[0] // the auditor's view
-		if got := public.Accounts - public.Crowded; got != reports {
-			t.Errorf("the auditor counts %d hidden reports, want %d", got, reports)
-		}
-	}
-}
-
 // Half of alice's accounts are risky. The public flags must reveal their number but not their
 // original positions.
 func TestPositionsAreShuffled(t *testing.T) {

@@ -111,6 +111,9 @@ func (s *setup) match(next *agreed, c *comparison, own tags) error {
 	next.flows = s.buildFlows(m, c.orders)
 	next.selection = s.selectAccounts(next.report.Dropped)
 	next.countSources()
+	if s.blend {
+		next.filler = next.fillerValue()
+	}
 	if schema.VersionFeatures(s.Manifest.Version).CapsScores {
 		return next.checkSenders()
 	}

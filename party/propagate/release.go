@@ -10,11 +10,12 @@ import (
 )
 
 // AlertCount holds a bank's alert statistics, which are visible to anyone who can read the log.
+// They include reported and withheld accounts, which can be chosen but get no joint score.
 type AlertCount struct {
 	Bank     string `json:"bank"`
 	Accounts int    `json:"accounts"` // number of accounts that the bank announced
 	Budget   int    `json:"budget"`   // maximum number of alerts: alert_share of Accounts, rounded up
-	Released int    `json:"released"` // number of scores released, at most Budget
+	Released int    `json:"released"` // number of accounts chosen, at most Budget
 	// The search for alerts lowers a threshold step by step. Crowded is the number of accounts,
 	// released or not, that newly qualified in the step that first exceeded Budget. It is 0 if no
 	// step did.

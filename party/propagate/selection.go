@@ -19,10 +19,7 @@ type selection struct {
 // selectAccounts chooses the accounts to open, using the party's own data. It ignores the edges
 // that matching rejected, whose ledger indexes are listed in dropped.
 func (s *setup) selectAccounts(dropped []int) (chosen selection) {
-	l, options := s.Ledger.Without(dropped), plain.Options{Periods: int(s.Manifest.Periods)}
-	for _, d := range s.Manifest.Delta {
-		options.Delta = append(options.Delta, math.Ldexp(float64(d), -int(s.Manifest.WeightBits)))
-	}
+	l, options := s.Ledger.Without(dropped), s.plainOptions()
 	chosen.hubs = l.Hubs()
 	chosen.private = plain.Private(l, options)
 	switch {
@@ -32,6 +29,15 @@ func (s *setup) selectAccounts(dropped []int) (chosen selection) {
 		chosen.closed = plain.Closed(l, options)
 	}
 	return chosen
+}
+
+// plainOptions returns the session's parameters for a propagation on the party's own data.
+func (s *setup) plainOptions() plain.Options {
+	options := plain.Options{Periods: int(s.Manifest.Periods)}
+	for _, d := range s.Manifest.Delta {
+		options.Delta = append(options.Delta, math.Ldexp(float64(d), -int(s.Manifest.WeightBits)))
+	}
+	return options
 }
 
 // privateOf returns the amount that the bank's private scores add to account's joint value.

@@ -147,6 +147,8 @@ type setup struct {
 	// afterwards in a copy of the setup.
 	generated *keygen.Done
 	signs     *paillier.Signs
+
+	blend bool // see [header]
 }
 
 // Start checks config with [Config.Validate] and returns the first round of a propagation.

@@ -45,3 +45,30 @@ func TestLargestErrorWithDifferentAlert(t *testing.T) {
 		}
 	}
 }
+
+// A reported account that wins a tie takes the place of the lowest alert. That is no error, but
+// only as often as the bank has reported accounts, and only for the lowest score.
+func TestLargestErrorWithTieWonByReportedAccount(t *testing.T) {
+	const payments = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	l, err := ledger.Files{
+		Accounts:     ledger.File{Data: []byte("id,risk_score\na,0.75\nb,0.25\nc,0.25\nd,0.25\nr,1\n")},
+		Transactions: ledger.File{Data: []byte(payments)},
+	}.Read(config.Parameters{}.Rules(), "alice", []string{"alice"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := &Input{Ledgers: []*ledger.Ledger{l}}
+	o := plain.Options{Delta: []float64{0.5}, Periods: in.Periods(), AlertShare: 0.6}
+	for _, test := range []struct {
+		lost []int
+		want float64
+	}{{[]int{1}, 0}, {[]int{0}, 0.5}, {[]int{1, 2}, 0.25}} {
+		results := plain.Join(in.Ledgers).Run(o)
+		for _, account := range test.lost {
+			results[0].Scores[account].Local = true
+		}
+		if got := in.LargestError(o, results); got != test.want {
+			t.Errorf("without the alerts %v: %v, want %v", test.lost, got, test.want)
+		}
+	}
+}

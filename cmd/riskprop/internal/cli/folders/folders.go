@@ -225,18 +225,28 @@ func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]a
 // bank, and each bank's scores by account.
 //
 // With alert_share, nearly equal scores are ordered at random, so the two computations may release
-// the scores of different accounts. Those scores are compared by rank instead of by account.
+// the scores of different accounts. Those scores are compared by rank instead of by account. A
+// reported account can win a tie for the lowest score too, and then has no joint score.
 func (in *Input) LargestError(o plain.Options, results []plain.Result) float64 {
 	o.Periods = in.Periods()
 	largest := 0.0
 	for i, want := range plain.Join(in.Ledgers).Run(o) {
+		reported := 0
 		for k, s := range want.Scores {
+			if s.Initial == 1 {
+				reported++
+			}
 			if got := results[i].Scores[k]; got.Local == s.Local {
 				largest = max(largest, math.Abs(s.Final-got.Final), math.Abs(s.G-got.G))
 			}
 		}
-		got := jointScores(results[i].Scores)
-		for k, score := range jointScores(want.Scores) {
+		got, wanted := jointScores(results[i].Scores), jointScores(want.Scores)
+		lowest := cmp.Or(wanted...) // the first that is not 0
+		for k, score := range wanted {
+			if score > 0 && got[k] == 0 && reported > 0 {
+				got[k] = lowest
+				reported--
+			}
 			largest = max(largest, math.Abs(score-got[k]))
 		}
 	}
