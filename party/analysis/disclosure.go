@@ -13,7 +13,7 @@ import (
 func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.PropagateManifest) (list []string) {
 	marked := revealsReported(l.Accounts, labels, 1) || (l.HasPrivate() && revealsReported(l.Accounts, labels, -1))
 	if m.OpenShare == 0 && marked {
-		remedy := "keep reports private with riskprop learn --hide-reports or the column private_score"
+		remedy := "keep reports private with the column private_score, as riskprop learn does by default"
 		if l.HasPrivate() {
 			remedy = "their risk_score, which is sent, is unusually high or low and must not depend on their reports"
 		}

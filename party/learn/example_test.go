@@ -41,7 +41,8 @@ func Example() {
 	check(err)
 	result, err := stored.Score(features, chosen.Reported) // for a later month, pass its features and nil
 	check(err)
-	rescored, err := features.Ledger.RescoreSent(files.Accounts, result.Scores, result.Scores)
+	// result.Sent has ordinary scores for the reported accounts, whose 1 stays in the bank.
+	rescored, err := features.Ledger.RescoreSent(files.Accounts, result.Scores, result.Sent)
 	check(err)
 	files.Accounts = ledger.File{Name: "accounts.csv", Data: rescored}
 

@@ -22,9 +22,9 @@ type Pipeline struct {
 	// Fallback makes Run use the accounts' existing scores if there are too few labels to train on.
 	// Without it, Run returns an error wrapping [ErrTooFew].
 	Fallback bool
-	// HideReports keeps a reported account's ordinary score in [Scoring.Sent], instead of 1, so
-	// that the score does not reveal the report to other banks.
-	HideReports bool
+	// ShowReports gives a reported account the score 1 in [Scoring.Sent] too, instead of its
+	// ordinary score. Other banks can then infer the report.
+	ShowReports bool
 	// MeanScore is the mean to which the scores are scaled. If it is set, only accounts reported
 	// for the scored month get a score of 1. If it is 0, nothing is scaled and report dates do not
 	// affect which accounts get a 1.
@@ -91,7 +91,7 @@ func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 	for _, id := range s.Reported {
 		i, _ := month.Ledger.Index(id) // cannot fail: s.Reported lists only this month's accounts
 		s.Scores[i] = 1
-		if !p.HideReports {
+		if p.ShowReports {
 			s.Sent[i] = 1
 		}
 	}

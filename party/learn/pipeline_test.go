@@ -71,7 +71,7 @@ func TestScaleOwn(t *testing.T) {
 }
 
 func TestPipelineScalesTheModel(t *testing.T) {
-	p := Pipeline{Model: pastModel(), HideReports: true}
+	p := Pipeline{Model: pastModel()}
 	h := history(reporting(laterMonth(), 0, 3))
 	before := must(p.Run(t.Context(), h))
 	released := must(pastModel().Score(laterMonth(), before.Reported))
@@ -84,7 +84,7 @@ func TestPipelineScalesTheModel(t *testing.T) {
 	if without := must(p.Run(t.Context(), history(Month{Features: laterMonth()}))); !slices.Equal(hidden.Sent, without.Sent) {
 		t.Error("hidden reports change the scale")
 	}
-	p.HideReports = false
+	p.ShowReports = true
 	if visible := must(p.Run(t.Context(), h)); !slices.Equal(visible.Sent, hidden.Scores) || visible.Sent[0] != 1 {
 		t.Error("visible reports are not sent")
 	}
@@ -129,19 +129,19 @@ func TestReportOfTheDayBefore(t *testing.T) {
 
 func TestMarksOfMostAccountsAreNotSent(t *testing.T) {
 	h := history(labelled(read("id,risk_score\nm,1\nn,1\nx,0\n", columns+"\n"), "m,reported, n,reported,"))
-	s := must(Pipeline{Fallback: true, HideReports: true, MeanScore: 0.01}.Run(t.Context(), h))
+	s := must(Pipeline{Fallback: true, MeanScore: 0.01}.Run(t.Context(), h))
 	if !slices.Equal(s.Sent, []float64{0.01, 0.01, 0.01}) {
 		t.Error(s.Sent)
 	}
 }
 
-// A bank's own scores may mark reported accounts with 1. With HideReports, the fallback must not
+// A bank's own scores may mark reported accounts with 1. By default, the fallback must not
 // send these marks, and keeps them locally only for current reports.
 func TestFallbackRemovesMarks(t *testing.T) {
 	f := read("id,risk_score,private_score\nnew,1,\nold,1,\np,0.2,1\nx,0.2,\ny,0.2,\n",
 		columns+",date\nx,a,1,b,5,2026-11-03\n")
 	h := history(labelled(f, "new,reported,2026-11 old,reported,2026-01 p,reported,2026-01"))
-	p := Pipeline{HideReports: true, MeanScore: 0.01}
+	p := Pipeline{MeanScore: 0.01}
 	if _, err := p.Run(t.Context(), h); !errors.Is(err, ErrTooFew) {
 		t.Errorf("without a fallback: %v", err)
 	}

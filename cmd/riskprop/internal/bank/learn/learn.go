@@ -31,7 +31,7 @@ type Options struct {
 	Bank     config.Name  `placeholder:"NAME" help:"The bank's name in its transactions (default: the folder name)."`
 	Seed     uint64       `default:"1" help:"Random seed; the same seed gives the same scores."`
 
-	HideReports bool     `help:"Give reported accounts the model's score too. Their score of 1 stays in the bank, as private_score."`
+	HideReports bool     `default:"true" negatable:"" help:"Keep the score 1 of reported accounts in the bank, as private_score. With --no-hide-reports it is sent, and other banks can infer who is reported."`
 	MeanScore   *float64 `placeholder:"MEAN" help:"Scale the scores to the mean that the banks have agreed on, such as 0.01. Only accounts reported for the --data month then score 1. With too few reports to train, the existing scores are scaled."`
 
 	History        []flags.Folder `xor:"history" placeholder:"DIR,…" help:"Folders of earlier months to train on, oldest first."`
@@ -47,8 +47,8 @@ func (o Options) Validate() error {
 	switch {
 	case o.Data != "" && !o.learns() && o.Features == "":
 		return errors.New("no output specified: use --out, --save-model, --save-experience or --features")
-	case o.Out == "" && (o.Model != "" || o.HideReports):
-		return errors.New("--model and --hide-reports need --out")
+	case o.Out == "" && (o.Model != "" || !o.HideReports):
+		return errors.New("--model and --no-hide-reports need --out")
 	case o.Out == "" && o.MeanScore != nil:
 		return errors.New("--mean-score needs --out: it does not affect saved models or experience files")
 	case o.MeanScore != nil && config.CheckMeanScore(*o.MeanScore) != nil:

@@ -56,7 +56,8 @@ type model struct {
 
 func (j *job) describe(m *learn.Model, bank string) *model {
 	d := &model{Seed: m.Seed, Reported: m.Reported, Trained: m.Trained, HeldBack: j.heldBack,
-		Quality: m.Quality, Importance: m.Importance, Hidden: j.HideReports, Stored: j.Model, Checked: m.Checked}
+		Quality: m.Quality, Importance: m.Importance, Stored: j.Model, Checked: m.Checked,
+		Hidden: j.HideReports && j.Out != ""}
 	for _, x := range m.Experience {
 		d.Used = append(d.Used, x.Bank)
 	}

@@ -157,7 +157,7 @@ func (j *job) readLabels(dir flags.Folder, m *learn.Month, earlier []learn.Month
 }
 
 func (j *job) pipeline() learn.Pipeline {
-	p := learn.Pipeline{Seed: j.Seed, Model: j.stored, Experience: j.experience, HideReports: j.HideReports,
+	p := learn.Pipeline{Seed: j.Seed, Model: j.stored, Experience: j.experience, ShowReports: !j.HideReports,
 		Judge: true, Progress: j.ShowSteps}
 	if j.MeanScore != nil {
 		p.MeanScore = *j.MeanScore
@@ -171,10 +171,6 @@ func (j *job) warnOfScores(s *learn.Scoring) {
 	if s.Model == nil {
 		j.Warn("no model was trained, so the scores in %s are scaled instead: %v",
 			store.AccountsFile, j.advise(s.TooFew))
-	}
-	replaced := s.Model != nil || len(s.Reported) > 0
-	if j.Out != "" && replaced && !j.HideReports && j.features.Ledger.HasPrivate() {
-		j.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
 	}
 	if s.Undated {
 		j.Warn("reports without a date are assigned to the scored month, so their accounts score 1: "+

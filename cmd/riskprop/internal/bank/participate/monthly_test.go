@@ -172,7 +172,7 @@ func TestMonthlyLearns(t *testing.T) {
 			t.Errorf("reasons of monthly:\n%s\nof learn %v:\n%s", reasons, flags, want)
 		}
 	}
-	likeLearn("--hide-reports")
+	likeLearn()
 	sent, private := l.column(accounts, "risk_score"), l.column(accounts, "private_score")
 	for i := range leagueAccounts {
 		if id := accountOf("alice", i); sent[id] == "1" || (private[id] == "1") != (i <= 6) {
@@ -188,7 +188,7 @@ func TestMonthlyLearns(t *testing.T) {
 	l.edit("alice/config.yaml", "reports: hidden", "reports: visible")
 	l.edit("alice/labels.csv", reportsOf(0, 0, "2025-01-28"), "")
 	l.wantTrained(l.untilSession("2025-03"), map[string]int{"2025-01": 2, "2025-02": 2, "2025-03": 1})
-	likeLearn()
+	likeLearn("--no-hide-reports")
 	sent, private = l.column(accounts, "risk_score"), l.column(accounts, "private_score")
 	if sent[accountOf("alice", 0)] == "1" || sent[accountOf("alice", 1)] != "1" || len(private) > 0 {
 		t.Errorf("visible: %v are sent, and %v kept", sent, private)

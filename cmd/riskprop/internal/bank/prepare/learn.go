@@ -71,7 +71,8 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.
 	if err != nil {
 		return nil, err
 	}
-	pipeline := learn.Pipeline{Seed: 1, Judge: true, Progress: u.ShowSteps} // as in riskprop learn
+	// The seed is that of riskprop learn. The suspects keep their 1, since the user listed them.
+	pipeline := learn.Pipeline{Seed: 1, Judge: true, ShowReports: true, Progress: u.ShowSteps}
 	scoring, err := pipeline.Run(ctx, history)
 	if errors.Is(err, learn.ErrTooFew) {
 		return nil, nil

@@ -118,7 +118,7 @@ func TestLearnEqualsLearningByHand(t *testing.T) {
 				labels += fmt.Sprint(bank, i, ",reported\n")
 			}
 			writeText(t, filepath.Join("bare", bank, store.LabelsFile), labels)
-			clitest.MustRun(t, "learn", "--data", "bare/"+bank, "--out", dir)
+			clitest.MustRun(t, "learn", "--data", "bare/"+bank, "--no-hide-reports", "--out", dir)
 			want = slices.Sorted(slices.Values(append(want, store.ReasonsFile)))
 		}
 		if names := entries(t, "new/data/"+bank); !slices.Equal(names, want) {
@@ -171,7 +171,7 @@ func TestLearnWarnsOfChance(t *testing.T) {
 	}
 	prepareTrial(t, "--scores", "list.csv", "--out", "bare")
 	writeText(t, "bare/north/labels.csv", labels)
-	clitest.MustRun(t, "learn", "--data", "bare/north", "--out", "hand/north")
+	clitest.MustRun(t, "learn", "--data", "bare/north", "--no-hide-reports", "--out", "hand/north")
 
 	// Every command that shows north's leads repeats the warning, and so does its report.
 	for _, c := range []struct{ command, report string }{

@@ -44,7 +44,7 @@ func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
 		l.features, l.histories = append(l.features, f), append(l.histories, h)
 	}
 	for _, h := range l.histories {
-		result, err := learn.Pipeline{Seed: seed, HideReports: true}.Run(ctx, h)
+		result, err := learn.Pipeline{Seed: seed}.Run(ctx, h)
 		if err != nil {
 			return l, err
 		}

@@ -132,7 +132,7 @@ func (d *draw) score(ctx context.Context, p policy, k, bank int, known [][]strin
 		}
 	}
 	key := fmt.Sprint(bank, first, now.Dates)
-	pipeline := learn.Pipeline{Seed: d.seed, Model: d.models[key], Fallback: true, HideReports: !p.visible}
+	pipeline := learn.Pipeline{Seed: d.seed, Model: d.models[key], Fallback: true, ShowReports: p.visible}
 	if !p.unscaled {
 		pipeline.MeanScore = d.options.meanScore
 	}

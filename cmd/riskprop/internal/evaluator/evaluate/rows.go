@@ -17,8 +17,8 @@ type Row struct {
 	// Runs is the number of runs on the same data. The curious bank averages their results to
 	// reduce the noise. Zero means one run.
 	Runs int `json:"runs,omitempty"`
-	// Hidden makes all banks propagate scores that hide which accounts they have reported, as with
-	// learn --hide-reports.
+	// Hidden makes all banks propagate scores that hide which accounts they have reported, as learn
+	// does by default.
 	Hidden bool `json:"reports_hidden,omitempty"`
 }
 
