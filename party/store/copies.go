@@ -2,7 +2,6 @@ package store
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -23,12 +22,37 @@ func (l layout) hasCopy(name string) bool {
 	return match != nil && slices.Contains(l, match[1]+".csv")
 }
 
-// KeptCopies returns the names of the kept copies of the table at path, including those whose
-// number a user has replaced.
-func KeptCopies(path string) []string {
-	pattern := strings.TrimSuffix(filepath.Base(path), ".csv") + ".kept-*.csv"
-	names, _ := fs.Glob(os.DirFS(filepath.Dir(path)), pattern) // the pattern is valid for any result table
-	return names
+// EditedCases returns the paths of the edited tables of cases and their kept copies, for the run in
+// dir and for the bank's other runs and local report of the same month.
+func EditedCases(dir string) (paths []string, err error) {
+	own := ReadRun(dir)
+	runs := []Run{own}
+	if own.Month() != "" {
+		if dir, err = filepath.Abs(dir); err != nil {
+			return nil, err
+		}
+		if runs, err = AllRuns(ScoresOf(dir)); err != nil {
+			return nil, err
+		}
+	}
+	for _, run := range runs {
+		// Kept copies can outlast run.json, so a folder without one may belong to this bank.
+		if run.Month() != own.Month() || (run.Err == nil && run.Bank != own.Bank) || !isFolder(run.Dir) {
+			continue
+		}
+		entries, err := list(run.Dir)
+		if err != nil {
+			return nil, err
+		}
+		for _, path := range entries {
+			name := strings.TrimPrefix(filepath.Base(path), LocalPrefix)
+			kept, _ := filepath.Match("cases.kept-*.csv", name) // a user may have replaced the number
+			if kept || (name == CasesFile && Tables{}.IsEdited(path)) {
+				paths = append(paths, path)
+			}
+		}
+	}
+	return paths, nil
 }
 
 // keep moves the file at from to a kept copy of the table at path, and warns unless warn is nil.

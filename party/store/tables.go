@@ -72,18 +72,24 @@ func (t Tables) Keep(path string) error { return t.keepIfEdited(path, content{})
 // keepIfEdited renames the table at path to a kept copy if it was edited, unless it already has the
 // content next.
 func (t Tables) keepIfEdited(path string, next content) error {
-	if !isTable(path) || !hasContent(path) {
-		return nil
-	}
-	now := describe(path)
-	written := versionsOf(path)
-	switch {
-	case now.Hash != "" && (now == next || slices.Contains(written, now)):
-		return nil
-	case written == nil && !t.looksEdited(path):
+	if !t.IsEdited(path) || (next.Hash != "" && describe(path) == next) {
 		return nil
 	}
 	return keep(path, path, t.Warn)
+}
+
+// IsEdited reports whether the table at path differs from what riskprop wrote, or cannot be read. A
+// missing or empty table is not edited.
+func (t Tables) IsEdited(path string) bool {
+	if !isTable(path) || !hasContent(path) {
+		return false
+	}
+	written := versionsOf(path)
+	if written == nil {
+		return t.looksEdited(path)
+	}
+	now := describe(path)
+	return now.Hash == "" || !slices.Contains(written, now)
 }
 
 // hasContent reports whether path is a regular file that is not empty.

@@ -182,11 +182,14 @@ func TestEraseListsAndDeletesCopies(t *testing.T) {
 	wantFiles(t, local+"notes.txt=2", "scores/local/2026-11/local-cases.kept-1.csv=3", runDir+"mine.kept-1.csv=1")
 }
 
-func TestKeptCopies(t *testing.T) {
+func TestEditedCases(t *testing.T) {
 	newBank(t, map[string]string{"r[1]/cases.csv": "", "r[1]/cases.kept-1.csv": "", "r[1]/cases.kept-may.csv": "",
-		"r[1]/local-cases.kept-1.csv": "", "r[1]/scores.kept-1.csv": ""})
-	want := []string{"cases.kept-1.csv", "cases.kept-may.csv"}
-	if got := KeptCopies("r[1]/cases.csv"); !slices.Equal(got, want) {
-		t.Errorf("KeptCopies = %q, want %q", got, want)
+		"r[1]/local-cases.kept-1.csv": "", "r[1]/scores.kept-1.csv": "", "r[2]/cases.kept-1.csv": ""})
+	var want []string
+	for _, name := range []string{"cases.kept-1.csv", "cases.kept-may.csv", "local-cases.kept-1.csv"} {
+		want = append(want, filepath.Join("r[1]", name))
+	}
+	if got, err := EditedCases("r[1]"); err != nil || !slices.Equal(got, want) {
+		t.Errorf("EditedCases = %q, %v, want %q", got, err, want)
 	}
 }
