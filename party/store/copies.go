@@ -47,7 +47,7 @@ func EditedCases(dir string) (paths []string, err error) {
 		for _, path := range entries {
 			name := strings.TrimPrefix(filepath.Base(path), LocalPrefix)
 			kept, _ := filepath.Match("cases.kept-*.csv", name) // a user may have replaced the number
-			// Without a checksum an edit is only a guess, which must not block a month's other runs.
+			// Without a checksum an edit is only a guess, which must not block other runs.
 			checked := name == CasesFile && (versionsOf(path) != nil || run.SupersededBy != "")
 			if kept || (checked && Tables{}.IsEdited(path)) {
 				paths = append(paths, path)
