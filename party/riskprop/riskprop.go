@@ -7,15 +7,11 @@
 //     optionally on your own NATS connection. cmd/example is a complete program.
 //   - [CreateLog] creates the JetStream streams that the parties write to.
 //   - [Audit] replays a session, from an evidence file or from the log, and verifies it.
-//   - [Local] runs a whole consortium on an embedded server.
+//   - [Local] runs a whole consortium in one process.
 //   - [Work] runs a worker, to which a party on another machine can offload computation.
 //
 // A bank's [Data] come from a folder or from memory. The package prints nothing and leaves
 // process-wide settings unchanged. Progress and warnings go to [Hooks].
-//
-// Importing this package registers /debug/pprof/ and /debug/vars on http.DefaultServeMux, because
-// the embedded NATS server imports net/http/pprof and expvar. These publish the command line and
-// profiles of the process, so a program that serves HTTP should use a mux of its own.
 //
 // # Security
 //
