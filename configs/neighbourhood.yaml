@@ -1,5 +1,5 @@
 # A monthly propagation by the neighbourhood method; used like monthly.yaml.
-# Its scores come from riskprop monthly, or from riskprop learn --hide-reports --mean-score 0.01.
+# Its scores come from riskprop monthly, or from riskprop learn --mean-score 0.01.
 # docs/disclosure.md says what each limit hides, and what it costs in detection.
 # No limit bounds what a cheating bank learns.
 version: 4

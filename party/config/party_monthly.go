@@ -14,7 +14,7 @@ type Monthly struct {
 	Labels  string // path of the file of alert outcomes, shared by all months
 
 	Learn       bool     // derive initial scores from a model trained on past reports
-	HideReports bool     // for a reported account, send the model's score instead of the maximum score, 1
+	ShowReports bool     // for a reported account, send the maximum score, 1, instead of the model's score
 	TrainOn     []string // additional labels that mark an account as reported
 	Experience  string   // optional folder of model summaries (experience files) shared by other banks
 
@@ -29,7 +29,7 @@ func (m *yamlMap) monthly() *Monthly {
 	settings := &Monthly{
 		Exports: m.path("exports"), Mapping: m.path("mapping"), Labels: resolveLabelFile(m.path("labels")),
 		Learn:       m.flag("learn"),
-		HideReports: m.choice("reports", "hidden", "visible") == "hidden",
+		ShowReports: m.choice("reports", "hidden", "visible") == "visible",
 		Experience:  m.pathOr("experience"),
 	}
 	if settings.Learn && !m.has("reports") {

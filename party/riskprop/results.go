@@ -181,9 +181,15 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 			continue
 		}
 		r.outcome.Alerts = &count
+		joint := 0 // count.Released can include reported and withheld accounts
+		for _, s := range done.Scores {
+			if !s.Local {
+				joint++
+			}
+		}
 		r.Notify(Info, "Joint scores were released for %s (the terms allow %d). "+
 			"Any other accounts are scored from the bank's own data.",
-			human.Count(count.Released, "account"), count.Budget)
+			human.Count(joint, "account"), count.Budget)
 		if count.Tied > 0 {
 			r.Notify(Warning, "%s tied with the lowest released score but lost the tie-break: "+
 				"a larger alert_share would release more joint scores", human.Count(count.Tied, "account"))

@@ -71,14 +71,14 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	r.uploadErr = nil
 	settings := r.Config.Monthly
 	r.training.outcomes = r.labels.Read()
-	in.Visible = settings.Learn && !settings.HideReports
+	in.Visible = settings.Learn && settings.ShowReports
 	in.Codes = hex.EncodeToString(r.Terms.Codes[:])
 	in.Export, err = r.Exports.Digest(r.Month)
 	err = r.filterUploadError(err)
 	if err != nil || (in.Export == "" && !current.Exists()) {
 		return in, err
 	}
-	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
+	text := fmt.Appendln(nil, settings.Learn, !settings.ShowReports, settings.TrainOn)
 	text = append(text, r.describeHistory(r.Month)...)
 	if settings.Learn {
 		if r.training.experience, err = r.readExperience(); err != nil {

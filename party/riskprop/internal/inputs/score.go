@@ -117,7 +117,7 @@ func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
 // number of reports from each month that were used for training.
 func (s *scorer) learn(ctx context.Context, current learn.Month, record *step.Record) (_ *learn.Scoring, err error) {
 	pipeline := learn.Pipeline{Seed: 1, Fallback: true, // same seed as riskprop learn uses by default
-		ShowReports: !s.Config.Monthly.HideReports, MeanScore: s.Terms.Session.MeanScore}
+		ShowReports: s.Config.Monthly.ShowReports, MeanScore: s.Terms.Session.MeanScore}
 	pipeline.Experience, err = parseExperience(s.training.experience)
 	if err != nil {
 		return nil, err
@@ -351,7 +351,7 @@ func (s *scorer) describeModel(model *learn.Model, trained map[string]int) {
 		parts = append(parts, "the experience of "+x.Bank)
 	}
 	reports := "visible: reported accounts send a score of 1"
-	if s.Config.Monthly.HideReports {
+	if !s.Config.Monthly.ShowReports {
 		reports = "hidden"
 	} else if s.Terms.Session.MeanScore > 0 {
 		reports = "visible: accounts reported for this month send a score of 1"

@@ -91,10 +91,10 @@ func TestJoin(t *testing.T) {
 			t.Errorf("%s has accepted %s", name, got)
 		}
 	}
-	if m := l.config("dora").Monthly; !m.Learn || !m.HideReports || l.read("dora/labels.csv") != "id,label,date\n" {
+	if m := l.config("dora").Monthly; !m.Learn || m.ShowReports || l.read("dora/labels.csv") != "id,label,date\n" {
 		t.Errorf("dora has %+v", m)
 	}
-	if m := l.config("alice").Monthly; m.Learn || !m.HideReports || l.config("auditor").Monthly != nil {
+	if m := l.config("alice").Monthly; m.Learn || m.ShowReports || l.config("auditor").Monthly != nil {
 		t.Errorf("alice has %+v, or the auditor has monthly", m)
 	}
 	untouched("an older one", func() { l.joinWith(cli.StatusFailed, "alice", "first.txt", first) })
@@ -169,7 +169,7 @@ func TestJoinKeepsLocalSettings(t *testing.T) {
 			if !reflect.DeepEqual(got, want) || got.Invitation.Fingerprint() != fingerprint {
 				t.Errorf("%+v, want %+v", got, want)
 			}
-			if !l.month(name, "2025-01").Config.Monthly.HideReports {
+			if l.month(name, "2025-01").Config.Monthly.ShowReports {
 				t.Error("reports are not hidden")
 			}
 		})
