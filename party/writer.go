@@ -43,6 +43,7 @@ type pendingMessage struct {
 type computedParts struct {
 	refs     []schema.Ref // refs of all parts, in the order the head lists them
 	withheld []Effect
+	fresh    bool // no part was restored from the log
 }
 
 func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
@@ -101,7 +102,7 @@ func (w *writer) send() error {
 		}
 	}
 	slices.SortStableFunc(w.refs, func(a, b schema.Ref) int { return strings.Compare(a.To, b.To) })
-	m.computed = computedParts{refs: w.refs, withheld: w.withheld}
+	m.computed = computedParts{refs: w.refs, withheld: w.withheld, fresh: len(m.restored) == 0}
 	w.sign()
 	return nil
 }

@@ -25,7 +25,7 @@ func DataFolder(scores string) (string, error) {
 	if !filepath.IsAbs(data) {
 		data = filepath.Join(dir, data)
 	}
-	data = store.KeptFor(data, run.Session)
+	data = store.KeptFor(data, run.lastAttempt())
 	if _, err := os.Stat(data); errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("cannot find the data for the run in %s at %s: specify the folder with --data",
 			dir, human.Printable(data))

@@ -67,6 +67,6 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 		return "", "", fmt.Errorf("%s has no finished run of %s in %s: name another month, "+
 			"or run riskprop monthly --month %[2]s", p.Name, m, p.Scores)
 	}
-	data, err = files.SessionData(m, run.Session)
+	data, err = files.SessionData(m, run.LastAttempt())
 	return data, run.Dir, err
 }

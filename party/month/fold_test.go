@@ -18,7 +18,7 @@ const now = 1 << 30
 //   - old, forked, new: mismatched terms from edition 1, 2 (the reader's) or 3
 //   - stale: an event whose lease has just expired
 //   - december: an event for the next month
-//   - try2, try3, repeat: a later attempt or a repeat run
+//   - try2 to try9, repeat: a later attempt or a repeat run
 //   - unsigned: an unsigned record
 //   - unfit, blame: an abort's code
 //   - a digit: the round number
@@ -39,7 +39,7 @@ func parse(story string) (records []month.Record) {
 				e.Time -= month.Lease
 			case "december":
 				e.Month = "2026-12"
-			case "try2", "try3":
+			case "try2", "try3", "try4", "try5", "try6", "try7", "try8", "try9":
 				r.Session += "-" + word
 			case "repeat":
 				r.Session += "-2"
@@ -169,6 +169,11 @@ func TestAbandonedKeys(t *testing.T) {
 		return story
 	}
 	two := upTo(7, "") + "c abort 7, " + upTo(6, "try2") + "c abort 6 blame try2"
+	eight := two
+	for attempt := 3; attempt <= 8; attempt++ {
+		eight += fmt.Sprintf(", %sa abort 9 try%d", upTo(9, fmt.Sprint("try", attempt)), attempt)
+	}
+	ninth := ", " + upTo(8, "try9") + "b abort 8 try9"
 	for name, c := range map[string]struct {
 		story  string
 		rounds []int
@@ -178,9 +183,9 @@ func TestAbandonedKeys(t *testing.T) {
 		"only the cheat has begun":  {upTo(5, "") + "c head 5, c abort 6 unfit", []int{0}, false},
 		"after scores":              {upTo(8, "") + "a sent, c abort 8 unfit", []int{0}, false},
 		"a retracted claim":         {upTo(8, "") + "c sent, c abort 8, c stopped", []int{8}, false},
-		"two withdrawals":           {two, []int{7, 6}, false},
-		"and an early one":          {two + ", c abort try3", []int{7, 6, 0}, false},
-		"three withdrawals":         {two + ", " + upTo(9, "try3") + "a abort 9 try3", []int{7, 6, 9}, true},
+		"eight withdrawals":         {eight, []int{7, 6, 9, 9, 9, 9, 9, 9}, false},
+		"and an early one":          {eight + ", c abort try9", []int{7, 6, 9, 9, 9, 9, 9, 9, 0}, false},
+		"nine withdrawals":          {eight + ninth, []int{7, 6, 9, 9, 9, 9, 9, 9, 8}, true},
 		"a failed check":            {upTo(8, "") + "a abort 8 unfit", []int{8}, true},
 		"the cheat aborts first":    {upTo(8, "") + "c abort 8, a abort 8 unfit", []int{8}, true},
 		"a forged failure":          {upTo(8, "") + "c abort 8, a abort 8 unfit unsigned", []int{8}, false},

@@ -7,8 +7,8 @@ const (
 	// seal-secrets, match and accept.
 	keygenRound = 5
 	// freeKeys is the number of keys that a run may abandon without a review, unless a check fails.
-	// It leaves room for honest withdrawals.
-	freeKeys = 2
+	// Each restart during a key generation abandons one, so the review begins where the pauses do.
+	freeKeys = FreeAttempts
 	// abortUnfit is the abort code of a failed check.
 	abortUnfit = "unfit"
 )

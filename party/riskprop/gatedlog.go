@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/config"
 	"riskprop/party/riskprop/internal/sent"
 	"riskprop/party/store"
 )
@@ -20,6 +22,7 @@ type gatedLog struct {
 	mu        sync.Mutex // serializes the checks of concurrent appends
 	gate      scoreGate
 	refused   error // first refusal; returned for all later appends
+	withdrawn int   // round of the latest withdrawal, or 0
 }
 
 func (r *run) newGatedLog(log bus.Log, machine *party.Machine) (*gatedLog, error) {
@@ -39,17 +42,15 @@ func (l *gatedLog) Tail(ctx context.Context, after uint64, filter string,
 // Window implements bus.Remote.
 func (l *gatedLog) Window() (reads, writes int) { return bus.Window(l.Log) }
 
-// Append writes a record, unless the session has been rolled back or the gate refuses. If another
-// copy of the party has completed the round, it drops the record, and the node reads that copy's
-// records from the log. The checks can safely read the state machine, which the node does not
-// modify during a write.
+// Append writes a record, unless the session has been rolled back or the gate refuses. If the party
+// must withdraw, Append drops the record, and the node ends when it reads the abort from the log.
+// The checks can safely read the state machine, which the node does not modify during a write.
 func (l *gatedLog) Append(ctx context.Context, subject string, data []byte) error {
-	err := l.admit(ctx, subject, data)
-	if errors.Is(err, sent.ErrBehind) {
-		return nil
-	}
-	if err != nil {
+	if err := l.admit(ctx, subject, data); err != nil {
 		return err
+	}
+	if l.gate.mustWithdraw(subject, data) {
+		return l.withdraw(ctx)
 	}
 	return l.Log.Append(ctx, subject, data)
 }
@@ -63,10 +64,48 @@ func (l *gatedLog) admit(ctx context.Context, subject string, data []byte) error
 		return err
 	}
 	err := l.gate.admit(ctx, subject, data, l.watermark)
-	if !errors.Is(err, ctx.Err()) && !errors.Is(err, sent.ErrBehind) { // neither is a refusal
+	if !errors.Is(err, ctx.Err()) { // a cancellation is no refusal
 		l.refused = err
 	}
 	return err
+}
+
+// restartReason is the text of a restarted party's withdrawal. It is only for people to read.
+const restartReason = "it withdraws before sending scores, since it was restarted during the key generation"
+
+// withdraw writes an abort in place of the party's next head, once in each round.
+func (l *gatedLog) withdraw(ctx context.Context) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	round, transcript := l.gate.machine.Position()
+	if round == l.withdrawn {
+		return nil
+	}
+	l.withdrawn = round
+	r := l.gate.run
+	slot := r.logSession().HeadSlot(round, r.Config.Name)
+	abort := r.identity.SignAbort(slot, transcript, restartReason, config.Build())
+	err := l.Log.Append(ctx, slot.Subject(), abort)
+	if errors.Is(err, bus.ErrTaken) {
+		// The earlier process's head was still on its way. The node will read it, and try to write
+		// in the next round.
+		return nil
+	}
+	return err
+}
+
+// markWithdrawal returns err, the error that has ended the session, as a [withdrawal] if the party
+// may continue with another attempt. It must not have sent scores, and a watermark beyond the abort
+// shows that it may have done so on a log that was then rolled back.
+func (l *gatedLog) markWithdrawal(err error) error {
+	if !party.IsWithdrawal(err) || l.gate.scoreRound > 0 {
+		return err
+	}
+	if round, _ := l.gate.machine.Position(); l.watermark.StartRound() > round {
+		return fmt.Errorf("%w; but this party got further before, so the log may have been rolled back: "+
+			"ask the operator to restore the log", err)
+	}
+	return withdrawal{err}
 }
 
 // watermarkFile returns the location of the session's watermark file.

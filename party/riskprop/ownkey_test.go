@@ -81,14 +81,14 @@ func (b *banks) status(t *testing.T) session.Status {
 	return tracker.Status(time.Now())
 }
 
-// TestOwnKeyResumesUnlessRolledBack stops all parties in one round of each phase. A party must
-// write nothing if the log is then rolled back, and must resume if it is intact.
+// TestOwnKeyResumesUnlessRolledBack stops all parties in one round of each phase after the key. A
+// party must write nothing if the log is then rolled back, and must resume if it is intact.
 func TestOwnKeyResumesUnlessRolledBack(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
-	rounds := []string{"challenge", "respond", "prove", "scores.0.0", "masked", "add.3", "flags.3", "release"}
+	rounds := []string{"scores.0.0", "masked", "add.3", "flags.3", "release"}
 	for _, name := range rounds {
-		if long.Sampled() && name != "respond" && name != "scores.0.0" {
+		if long.Sampled() && name != "masked" && name != "scores.0.0" {
 			continue
 		}
 		round := b.stopIn(t, "run.yaml", name)

@@ -72,11 +72,13 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 
 // Run takes part in the session until it ends, waiting for servers and members as long as ctx and
 // the session's deadline allow. After a crash or a cancellation, another Run resumes from the log.
+// If the key generation was interrupted, all members begin a fresh attempt instead, and make at
+// most nine. Run waits while another copy of the party with the same state folder runs the session.
 //
-// Like "riskprop party", Run refuses to resume a session that generates a key on a rolled-back
-// log, to resume any session on a differently named log, to exceed max_runs, or to use another
-// month's data. The first three checks need the party's state folder. An incomplete result is an
-// error. Once the identity has been loaded, the outcome is non-nil even on error.
+// Like "riskprop party", Run refuses to resume a session on a rolled-back or differently named log,
+// to exceed max_runs, or to use another month's data. The first three checks need the party's state
+// folder. An incomplete result is an error. Once the identity has been loaded, the outcome is
+// non-nil even on error.
 func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	r, err := p.open(ctx)
 	if err != nil {
@@ -113,6 +115,7 @@ func (p *Party) open(ctx context.Context) (*run, error) {
 type Outcome struct {
 	Party      string        `json:"party"`
 	Session    string        `json:"session"`
+	Attempt    string        `json:"attempt"` // the last attempt's ID on the log, such as Session or Session-try2
 	Protocol   string        `json:"protocol"`
 	Verdict    party.Verdict `json:"verdict"`
 	Culprit    string        `json:"culprit,omitempty"` // the member that is blamed

@@ -32,18 +32,22 @@ func (r *run) tables() store.Tables { return store.Tables{Warn: notify.Warn(r.Ho
 func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) ([]disk.File, error) {
 	l, err := r.reloadLedger(propagate.Rules(manifest).WithHubLimit(done.Report.HubLimit).Itemized(), digest)
 	if err != nil {
-		path := filepath.Join(r.session.ID, store.UnrankedFile)
+		path := filepath.Join(r.name, store.UnrankedFile)
 		unranked := disk.File{Path: path, Data: ledger.FormatScores(done.Scores)}
 		err = fmt.Errorf("no ranks and no report were written: %w. Restore the data", err)
 		return r.tables().Guard(unranked), err
 	}
 	r.Notify(Activity, "writing the report")
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
+	if r.name != manifest.Session {
+		result.Run.Session = r.name
+		result.Run.Attempt = manifest.Session
+	}
 	result.Run.Consortium = r.Consortium.Fingerprint()
 	result.Run.Transcript = r.outcome.Transcript
 	dir, _ := r.data.(Dir)
 	result.Folder = string(dir)
-	result.RunFolder = r.output.Path(r.session.ID)
+	result.RunFolder = r.output.Path(r.name)
 	result.Warn = notify.Warn(r.Hooks)
 	r.outcome.Result = result
 	if result.WhyEmpty() != "" { // omit the exact reason, to keep information about scores out of logs
@@ -59,17 +63,17 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	}
 	previousErr := monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)
 	if r.Config.Scores != "" {
-		result.ReadHistory(r.output.Path(r.session.ID))
+		result.ReadHistory(r.output.Path(r.name))
 	}
 	result.Labels, err = r.readLabels(l)
 	if err == nil {
 		err = previousErr
 		result.Freeze()
 	}
-	files := result.Files(r.session.ID)
+	files := result.Files(r.name)
 	if err != nil || r.scoresOnly {
 		files = slices.DeleteFunc(files, func(f disk.File) bool {
-			return slices.Contains(analysis.ReportPaths(r.session.ID), f.Path)
+			return slices.Contains(analysis.ReportPaths(r.name), f.Path)
 		})
 	}
 	if err != nil {
@@ -126,17 +130,17 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 	}
 	l, err := r.reloadLedger(propagate.Rules(manifest), digest)
 	if err == nil {
-		err = r.Config.Store().ClaimRunDir(r.session.ID, notify.Warn(r.Hooks))
+		err = r.Config.Store().ClaimRunDir(r.name, notify.Warn(r.Hooks))
 	}
 	if err == nil {
-		err = r.output.Write(r.tables().Guard(analysis.Unmatched(r.session.ID, l, m))...)
+		err = r.output.Write(r.tables().Guard(analysis.Unmatched(r.name, l, m))...)
 	}
 	if err != nil {
 		r.Notify(Warning, "cannot write %s: %v", store.UnmatchedFile, err)
 		return
 	}
 	r.Notify(Info, "No score was sent. Wrote the unmatched payments to %s",
-		r.output.Path(r.session.ID, store.UnmatchedFile))
+		r.output.Path(r.name, store.UnmatchedFile))
 }
 
 // reportMatching records and shows how well the bank's payments match each peer's.
@@ -161,7 +165,7 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 // incomplete.
 func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32]byte, done *propagate.Done) error {
 	const remedy = "fix this and run the command again to recover the scores from the log"
-	if err := r.Config.Store().ClaimRunDir(r.session.ID, notify.Warn(r.Hooks)); err != nil {
+	if err := r.Config.Store().ClaimRunDir(r.name, notify.Warn(r.Hooks)); err != nil {
 		return fmt.Errorf("%w: %s", err, remedy)
 	}
 	files, incomplete := r.results(m, digest, done)
@@ -206,13 +210,13 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 		return fmt.Errorf("%w, then run the command again to recover the scores from the log", incomplete)
 	}
 	if r.Config.Scores != "" {
-		r.outcome.Scores = r.output.Path(r.session.ID, store.ScoresFile)
-		if unranked := r.output.Path(r.session.ID, store.UnrankedFile); r.tables().Keep(unranked) == nil {
+		r.outcome.Scores = r.output.Path(r.name, store.ScoresFile)
+		if unranked := r.output.Path(r.name, store.UnrankedFile); r.tables().Keep(unranked) == nil {
 			_ = os.Remove(unranked) // usually absent, and harmless if left behind
 		}
 	}
 	if r.Config.Scores != "" && r.labels == nil { // riskprop monthly prints the report's path itself
-		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, store.ReportFile))
+		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.name, store.ReportFile))
 	}
 	return nil
 }
@@ -229,7 +233,7 @@ func (r *run) writeResults(ctx context.Context, files []disk.File) error {
 			}
 		}
 	}
-	if err := r.Config.Store().CheckRunOwner(r.session.ID); err != nil {
+	if err := r.Config.Store().CheckRunOwner(r.name); err != nil {
 		return err
 	}
 	return r.output.Write(files...)

@@ -19,7 +19,7 @@
 // its books may learn any score that is sent to it, and one that lies during key generation can
 // learn the whole key, unless the session has version 4 (see [Parameters]). A party's state folder
 // must never be lost or rolled back, and all its copies must share it. Otherwise a cheat with the
-// servers' powers can learn the key, even of a finished session. See party/SECURITY.md.
+// servers' powers can have more scores decrypted than the terms allow. See party/SECURITY.md.
 //
 // # Errors
 //

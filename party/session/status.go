@@ -43,6 +43,9 @@ type Status struct {
 	Rounds   []Round    `json:"rounds"`             // rounds with at least one head
 	Now      time.Time  `json:"now"`                // current time on the local clock
 
+	// NextAttempt is the session that replaces this one if a member withdrew before the scores.
+	NextAttempt string `json:"next_attempt,omitempty"`
+
 	plan party.Plan // plan of the current round
 }
 
@@ -122,6 +125,7 @@ func (t *Tracker) Status(now time.Time) Status {
 		s.Culprit = aborted.Culprit
 		s.Reason = aborted.Reason
 		s.Code = aborted.Code
+		s.NextAttempt = t.successor()
 	case t.failure != nil:
 		s.State = Failed
 		s.Culprit = party.Culprit(t.failure)

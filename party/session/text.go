@@ -169,7 +169,11 @@ func (s Status) Sentences() []string {
 		if s.Culprit != "" {
 			text += " and blames " + s.Culprit
 		}
-		return []string{text + ": " + s.Reason}
+		list := []string{text + ": " + s.Reason}
+		if s.NextAttempt != "" {
+			list = append(list, "No score was sent. The next attempt is named "+s.NextAttempt+".")
+		}
+		return list
 	case Failed:
 		return []string{fmt.Sprintf("The session failed in %s: %s", where, strings.TrimPrefix(s.Reason, where+": "))}
 	}

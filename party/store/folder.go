@@ -19,7 +19,11 @@ var (
 	ErrNoLocks = errors.New("cannot lock files")
 )
 
-func (b Bank) lockFile(key string) string { return filepath.Join(b.State, "."+b.Name+"-"+key+".lock") }
+const lockSuffix = ".lock"
+
+func (b Bank) lockFile(key string) string {
+	return filepath.Join(b.State, "."+b.Name+"-"+key+lockSuffix)
+}
 
 // Lock prevents other invocations from changing month m's folders until unlock is called.
 func (b Bank) Lock(m Month) (unlock func(), err error) { return b.lock(string(m)) }

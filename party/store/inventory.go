@@ -183,7 +183,7 @@ func (v *inventory) addRuns() {
 		ownInPlace := own && r.InPlace()
 		joint := atRunDir && (ownInPlace || (r.Err != nil && v.hasBegun(name)))
 		if joint {
-			v.months[name] = m
+			v.addAttempts(name, r.Attempt, m)
 		}
 		unidentified := r.Err != nil && !shared && !strings.HasPrefix(name, ".")
 		switch {
@@ -205,6 +205,15 @@ func (v *inventory) addRuns() {
 	}
 }
 
+// addAttempts records that the sessions from first to last belong to month m. If last is empty,
+// first is the only attempt.
+func (v *inventory) addAttempts(first, last string, m Month) {
+	ids := schema.Attempts(first)
+	for _, id := range ids[:1+max(0, slices.Index(ids, last))] {
+		v.months[id] = m
+	}
+}
+
 func (v *inventory) addState() {
 	watermarks, err := v.Watermarks()
 	v.errs = append(v.errs, err)
@@ -216,12 +225,15 @@ func (v *inventory) addState() {
 	}
 	paths, _ := list(filepath.Clean(v.State)) // Watermarks already reported any error
 	for _, path := range paths {
-		m := MonthOf(strings.TrimPrefix(strings.TrimPrefix(filepath.Base(path), "."), v.Name), "")
+		key := strings.TrimPrefix(strings.TrimPrefix(filepath.Base(path), "."), v.Name+"-")
+		session := strings.TrimSuffix(strings.TrimPrefix(key, schema.Propagate+"-"), lockSuffix)
+		m := cmp.Or(v.months[session], MonthOf(strings.TrimPrefix(key, v.Name), ""))
 		info, err := os.Lstat(path)
 		if err != nil || !info.Mode().IsRegular() || !v.include(m) {
 			continue
 		}
-		if (path == v.lockFile(string(m)) && info.Size() == 0) || (path == v.exportFile(m) && v.ReadExport(m) != nil) {
+		isLock := path == v.lockFile(string(m)) || path == v.lockFile(sessionLock(session))
+		if (isLock && info.Size() == 0) || (path == v.exportFile(m) && v.ReadExport(m) != nil) {
 			v.addWhole(m, path)
 		}
 	}

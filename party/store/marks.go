@@ -44,15 +44,13 @@ type Watermark struct {
 	Log        string
 	Round      int      // last round in which the member wrote
 	Transcript [32]byte // transcript hash before Round
-
-	bank string // name of the member
 }
 
 const watermarkSuffix = ".watermark"
 
 // Watermark locates the watermark of a session. Call [Watermark.Read] to load it.
 func (b Bank) Watermark(kind, session string) Watermark {
-	return Watermark{Path: b.stateFile(kind+"-"+session, watermarkSuffix), Kind: kind, Session: session, bank: b.Name}
+	return Watermark{Path: b.stateFile(kind+"-"+session, watermarkSuffix), Kind: kind, Session: session}
 }
 
 // Watermarks lists the bank's watermarks, sorted by kind and session, without reading their files.
@@ -81,11 +79,13 @@ func (w Watermark) Read() (Watermark, error) {
 	return w, nil
 }
 
-// Lock prevents other invocations from locking the bank's watermarks until unlock is called or the
-// process ends. All sessions share one lock file, which therefore never needs to be deleted.
-func (w Watermark) Lock() (unlock func(), err error) {
-	return Bank{Name: w.bank, State: filepath.Dir(w.Path)}.lock("watermarks")
+// LockSession prevents other invocations from taking part in a propagation, and so from changing
+// its watermark, until unlock is called or the process ends.
+func (b Bank) LockSession(session string) (unlock func(), err error) {
+	return b.lock(sessionLock(session))
 }
+
+func sessionLock(session string) string { return schema.Propagate + "-" + session }
 
 // Write atomically saves w to w.Path.
 func (w Watermark) Write() error {

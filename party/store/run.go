@@ -25,6 +25,7 @@ type Run struct {
 	// Header fields, which [RunHeaders] decodes.
 	Bank       string
 	Session    string // session ID; empty if the run was computed without the other banks
+	Attempt    string // see [Run.LastAttempt]
 	Consortium string
 	Parameters map[string]string
 
@@ -99,13 +100,17 @@ func (r *Run) decode(d *json.Decoder) error { return d.Decode(r) }
 
 func (r *Run) decodeHeader(d *json.Decoder) error {
 	wanted := map[json.Token]any{
-		"bank": &r.Bank, "session": &r.Session, "consortium": &r.Consortium, "parameters": &r.Parameters,
+		"bank": &r.Bank, "session": &r.Session, "attempt": &r.Attempt, "consortium": &r.Consortium,
+		"parameters": &r.Parameters,
 	}
 	_, err := d.Token() // the opening brace
 	for err == nil && len(wanted) > 0 && d.More() {
 		key, _ := d.Token() // Decode below reports any error
 		err = d.Decode(cmp.Or[any](wanted[key], new(json.RawMessage)))
 		delete(wanted, key)
+		if key == "consortium" { // the optional attempt comes first
+			delete(wanted, "attempt")
+		}
 	}
 	return err
 }
@@ -123,6 +128,10 @@ func (r Run) Path(name string) string {
 
 // Missing reports whether the entry has no run.json.
 func (r Run) Missing() bool { return errors.Is(r.Err, fs.ErrNotExist) }
+
+// LastAttempt returns the ID under which the log has the run. It differs from r.Session if
+// "riskprop party" needed several attempts.
+func (r Run) LastAttempt() string { return cmp.Or(r.Attempt, r.Session) }
 
 // Covers returns the run's "covers" parameter, which need not be a month.
 func (r Run) Covers() string { return r.Parameters["covers"] }

@@ -59,8 +59,9 @@ func TestAbandonedKeysRaiseAlarms(t *testing.T) {
 		for _, code := range []string{"", "blame", "deadline", "unfit"} {
 			r := newReviewer(spare)
 			if code != "unfit" {
-				r.abandon(code)
-				r.abandon(code)
+				for range month.FreeAttempts {
+					r.abandon(code)
+				}
 				r.want(t, step.Wait, schema.MonthReady)
 			}
 			for range 2 { // an acceptance does not cover later attempts

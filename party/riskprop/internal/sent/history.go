@@ -113,12 +113,12 @@ func (h History) RecordNext(own Run) error {
 func storedRuns(c *config.Party, covers string) (runs []Run, err error) {
 	stored, err := store.RunHeaders(c.Scores)
 	stored = slices.DeleteFunc(stored, func(run store.Run) bool {
-		joint := run.Consortium != "" && schema.ValidateSession(run.Session) == nil
+		joint := run.Consortium != "" && schema.ValidateSession(run.LastAttempt()) == nil
 		return !joint || run.Bank != c.Name || run.Covers() != covers
 	})
 	slices.SortStableFunc(stored, func(a, b store.Run) int { return a.Written().Compare(b.Written()) })
 	for _, run := range stored {
-		runs = append(runs, Run{Session: run.Session, MaxRuns: run.MaxRuns()})
+		runs = append(runs, Run{Session: run.LastAttempt(), MaxRuns: run.MaxRuns()})
 	}
 	return runs, err
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,23 +19,21 @@ import (
 	"riskprop/schema"
 )
 
-// Watermark detects that a session was started on another log, or that the log of a key generation
-// was rolled back. From version 3, a propagation generates its own key, so it is also protected
-// against rollback, up to the first round that reveals results. The caller must read the log
-// through [Watermark.Tail], and call [Watermark.Advance] before each write.
+// Watermark detects that a session was started on another log, or that its log was rolled back.
+// From version 3, a propagation is protected against rollback up to the first round that reveals
+// results. The caller must read the log through [Watermark.Tail], and call [Watermark.Advance]
+// before each write.
 //
 // A member's signatures are also valid on any other log with a session of the same name. Moreover,
-// if a party repeated key generation rounds with the same secrets, another member could vary its
-// messages between the two runs and compute the key from the difference.
+// if a party repeated the rounds that decrypt, another member could vary its messages between the
+// two runs and have more values opened than the terms allow.
 //
 // The party therefore keeps a small file in its state folder, by default next to its identity. The
-// file holds the log's name and, for a key generation, the last round in which the party wrote and
-// the transcript before that round. It reaches the disk before the party publishes anything in that
-// round. Without the file, the party trusts the log, and warns if it has written there before.
+// file holds the log's name, the last protected round in which the party wrote, and the transcript
+// before that round. It reaches the disk before the party publishes anything in that round. Without
+// the file, the party trusts the log, and warns if it has written there before.
 //
-// Twins, which are copies of a party that run at the same time, must share the file. They compare
-// and update it under a lock, and its round never decreases, so together they write under at most
-// one transcript in each protected round.
+// To write, the caller must hold [store.Bank.LockSession] from before it opens the watermark.
 type Watermark struct {
 	log     bus.Log // not embedded: its Append would bypass the watermark
 	member  *client.Client
@@ -44,10 +41,10 @@ type Watermark struct {
 	timeout time.Duration
 	file    store.Watermark
 	initial position // position stored when the watermark was opened
-	last    position // latest position at which this copy may write, initially the stored one
+	last    position // position stored now
 
-	signed          atomic.Bool // Tail has read a record that this member signed
-	noLocks, behind sync.Once   // each notice is shown once
+	replacedBy string      // the session's next attempt, if the member has begun it
+	signed     atomic.Bool // Tail has read a record that this member signed
 }
 
 // position is a round number and the transcript hash before that round. Both are zero for
@@ -62,6 +59,9 @@ type position struct {
 func OpenWatermark(member *client.Client, s *config.Session, log bus.Log, timeout time.Duration) (*Watermark, error) {
 	w := &Watermark{log: log, member: member, session: s, timeout: cmp.Or(timeout, rollbackTimeout),
 		file: member.Config.Store().Watermark(s.Kind, s.ID)}
+	if next := schema.NextAttempt(s.ID); store.Exists(member.Config.Store().Watermark(s.Kind, next).Path) {
+		w.replacedBy = next
+	}
 	var err error
 	w.initial, err = w.read()
 	w.last = w.initial
@@ -155,15 +155,15 @@ func (e rollbackError) Error() string { return string(e) }
 // Is reports whether target is party.ErrSplit.
 func (rollbackError) Is(target error) bool { return target == party.ErrSplit }
 
-// ErrBehind is returned by [Watermark.Advance] if a twin has already written in a later round. The
-// caller must drop its record and keep reading. On the twin's history, the record is already on the
-// log. On any other history, publishing it could reveal the key.
-var ErrBehind = errors.New("another copy of this party has reached a later round")
-
 // Advance returns nil if m may write at its current position, which it first saves to the watermark
-// file if the round needs rollback protection. It returns [ErrBehind] if a twin is ahead, and an
-// error matching [party.ErrSplit] if the log leads to another history than the file.
-func (w *Watermark) Advance(ctx context.Context, m *party.Machine) error {
+// file if the round needs rollback protection. It returns an error matching [party.ErrSplit] if the
+// log leads to another history than the member's files.
+func (w *Watermark) Advance(m *party.Machine) error {
+	// Without this check, a log that drops the abort could have a second run finished.
+	if w.replacedBy != "" {
+		return rollbackError(fmt.Sprintf("%s has already begun %s, which replaces %s, but the log does not show "+
+			"why: ask the operator to restore the log, or use a new session id", m.Self(), w.replacedBy, w.session.ID))
+	}
 	var now position
 	switch {
 	case m.Session().Proto == schema.Propagate && !schema.VersionFeatures(w.session.Version).OwnKey:
@@ -177,39 +177,14 @@ func (w *Watermark) Advance(ctx context.Context, m *party.Machine) error {
 	switch {
 	case now == w.last:
 		return nil
-	case now.round <= w.initial.round:
-		return w.errOtherHistory(m, w.initial, now)
+	case now.round <= w.last.round:
+		return w.errOtherHistory(m, now)
 	}
-
-	unlock, err := w.lock(ctx)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	stored, err := w.read()
-	switch {
-	case err != nil:
-		return err
-	case now == (position{}) && stored.round >= 0: // an unprotected round only needs the file to exist
-		w.last = stored
-		return nil
-	case now.round < stored.round:
-		w.behind.Do(func() {
-			w.member.Notify(client.Info, "Another copy of %s has reached round %d, so this one only reads until it "+
-				"has caught up.", m.Self(), stored.round)
-		})
-		return ErrBehind
-	case now.round == stored.round && now != stored:
-		return w.errOtherHistory(m, stored, now)
-	}
-	// Write even if a twin has stored the same position, since it may have died before syncing.
 	file := store.Watermark{Path: w.file.Path, Log: w.member.Config.Log, Round: now.round, Transcript: now.transcript}
 	if err := file.Write(); err != nil {
 		return err
 	}
-	// A twin creates the file before its first record, so a file that is missing after such a
-	// record was read has been lost.
-	if w.last.round < 0 && stored.round < 0 && w.signed.Load() {
+	if w.last.round < 0 && w.signed.Load() {
 		w.warnOfLoss()
 	}
 	w.last = now
@@ -219,46 +194,18 @@ func (w *Watermark) Advance(ctx context.Context, m *party.Machine) error {
 // warnOfLoss warns that the member resumes a session for which it had no watermark.
 func (w *Watermark) warnOfLoss() {
 	w.member.Notify(client.Warning, "%s began the session %s earlier, but the state folder %q has no watermark "+
-		"for it; without watermarks, servers that roll the log back could make the bank reveal the key: "+
+		"for it; without watermarks, servers that roll the log back could make the bank decrypt too much: "+
 		"keep the state folder across restarts (see docs/operations.md#restoring-a-bank)",
 		w.member.Config.Name, w.session.ID, filepath.Dir(w.file.Path))
 }
 
-// errOtherHistory returns the error for a log that leads to now, although the file holds stored.
-func (w *Watermark) errOtherHistory(m *party.Machine, stored, now position) error {
+// errOtherHistory returns the error for a log that leads to now, although the file is further.
+func (w *Watermark) errOtherHistory(m *party.Machine, now position) error {
 	return rollbackError(fmt.Sprintf(
 		"%s already wrote in round %d, but the log now leads to a different round %d: "+
-			"the log was lost or rolled back, or shows two copies of this party different records, "+
-			"and continuing could reveal the key; use a new session id (this session is recorded in %s)",
-		m.Self(), stored.round, now.round, w.file.Path))
-}
-
-// A twin holds the lock for one small write, so lock gives up only if that twin has hung.
-const (
-	lockTimeout = time.Minute
-	lockPause   = 2 * time.Millisecond
-)
-
-// lock keeps twins from reading and changing the file until unlock is called. A party that runs
-// alone needs no lock, so a file system without locks causes only a warning.
-func (w *Watermark) lock(ctx context.Context) (unlock func(), err error) {
-	for begun := time.Now(); ; time.Sleep(lockPause) {
-		unlock, err := w.file.Lock()
-		switch {
-		case errors.Is(err, store.ErrNoLocks):
-			w.noLocks.Do(func() {
-				w.member.Notify(client.Warning, "%v: run only one copy of this party, or move its state folder", err)
-			})
-			return func() {}, nil
-		case !errors.Is(err, store.ErrLocked):
-			return unlock, err
-		case ctx.Err() != nil:
-			return nil, context.Cause(ctx)
-		case time.Since(begun) > lockTimeout:
-			return nil, fmt.Errorf("%.0wanother riskprop process of %s has held the lock on %s for a minute: "+
-				"end or resume that process, and run this command again", err, w.member.Config.Name, w.file.Path)
-		}
-	}
+			"the log was lost or rolled back, and continuing could reveal more than the terms allow; "+
+			"use a new session id (this session is recorded in %s)",
+		m.Self(), w.last.round, now.round, w.file.Path))
 }
 
 // ErrOtherLog is wrapped in the error returned when a session was started on another log.

@@ -41,7 +41,7 @@ func (c *checker) checkGuardFiles(ctx context.Context, handle *jet.Log) {
 		"see docs/operations.md#restoring-a-bank before you run such a session or its month again"
 	if s.unmarked != nil {
 		c.warn("state", remedy, "the folder %s has no watermark for %s, so servers that roll the log back could "+
-			"make %s reveal a key", c.party.State, human.List(s.unmarked), c.id.Name)
+			"make %s decrypt too much", c.party.State, human.List(s.unmarked), c.id.Name)
 	}
 	if s.unrecorded != nil {
 		c.warn("state", remedy, "the folder %s has no record that %s has sent scores in %s, so max_runs depends "+

@@ -279,7 +279,7 @@ func TestMonthlyKilled(t *testing.T) {
 		}
 		c.kill()
 	}
-	killAt("alice/scores/run-2025-02/scores.csv")
+	killAt("alice/scores/run-2025-02*/scores.csv") // a kill in the key generation costs an attempt
 	o := l.runTogether("2025-02", "alice")
 	bob.ends(cli.StatusOK, "done")
 	charlie.ends(cli.StatusOK, "done")
@@ -291,7 +291,7 @@ func TestMonthlyKilled(t *testing.T) {
 	if left, _ := filepath.Glob(l.path("alice/data/*/*")); len(left) != 2 {
 		t.Errorf("the folders of the two months are %v", left)
 	}
-	l.wantPlain("2025-02", "run-2025-02", founders()...)
+	l.wantPlain("2025-02", o.Session, founders()...)
 }
 
 // pasteRequest runs the first "riskprop request" command shown in page, in bank's directory.

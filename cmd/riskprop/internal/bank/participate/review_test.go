@@ -157,14 +157,14 @@ func TestAbandonedKeysNeedReview(t *testing.T) {
 		const name = "2025-02"
 		calls := begin(l, name)
 		var rounds []int
-		for _, id := range []string{"run-2025-02", "run-2025-02-try2", "run-2025-02-try3"} {
+		for _, id := range schema.Attempts("run-2025-02") {
 			rounds = append(rounds, l.cheat(name, id, true))
 			if len(rounds) == 1 { // a restart does not reset the count
 				calls[0].says("charlie ended " + id).kill()
 				calls[0] = l.start("alice", name)
 			}
 		}
-		for i, closed := range review(l, name, calls, 3).Closed {
+		for i, closed := range review(l, name, calls, 9).Closed {
 			alarm := closed.Warning + `. The abort gave the reason "my export has changed"`
 			if !strings.Contains(calls[1].stderr, alarm) {
 				t.Errorf("the alarm omits the reason: %s", calls[1].stderr)
@@ -173,6 +173,8 @@ func TestAbandonedKeysNeedReview(t *testing.T) {
 				t.Errorf("%+v, want round %d", closed, rounds[i])
 			}
 		}
-		l.finish("run-2025-02-try4", l.startAll(name, founders()...)...)
+		// The ninth abandoned key is also followed by the first pause.
+		l.startAll(name, "alice", "bob")
+		l.awaitStanding(name, month.Paused, "alice", "bob")
 	})
 }

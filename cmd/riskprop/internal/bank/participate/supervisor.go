@@ -40,7 +40,8 @@ func (s *supervisor) warn(err error) { s.ui.Warn("cannot write to the metrics fo
 func (s *supervisor) outcome(err error) riskprop.Outcome {
 	p := s.party
 	return riskprop.Outcome{
-		Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind, Verdict: party.VerdictOf(err),
+		Party: p.Config.Name, Session: p.Session.ID, Attempt: p.Session.ID, Protocol: p.Session.Kind,
+		Verdict: party.VerdictOf(err),
 	}
 }
 

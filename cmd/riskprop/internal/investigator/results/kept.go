@@ -38,7 +38,7 @@ func listStored(p *config.Party) (map[string][]storedPath, []error) {
 	}
 	runs, err := files.Results()
 	for _, run := range runs {
-		data, _ := files.SessionData(run.Month(), run.Session) // on error, use the configured data folder
+		data, _ := files.SessionData(run.Month(), run.LastAttempt()) // on error, use the configured folder
 		add(string(run.Month()), run.Dir, cmp.Or(data, p.Data))
 	}
 	return stored, append(errs, err)

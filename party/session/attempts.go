@@ -1,0 +1,62 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// errAborted stops the search for a session's first abort.
+var errAborted = errors.New("the session has an abort")
+
+// Successor returns the ID of the attempt that replaces the propagation named, or "" if no member
+// has withdrawn from it before the scores. That attempt need not have begun. Successor replays the
+// session only if its first abort could be such a withdrawal.
+func Successor(ctx context.Context, log bus.Log, named party.Session) (string, error) {
+	withdrawn := false
+	err := bus.ReadAll(ctx, log, 0, schema.HeadFilter(named.ID, named.Proto), func(r bus.Record) error {
+		event, err := schema.Open(r.Subject, r.Data, named.Roster)
+		if err != nil || event.Head.Abort == nil {
+			return nil
+		}
+		withdrawn = event.Head.Abort.Code == "" && event.Head.Abort.Culprit == ""
+		return errAborted
+	})
+	if errors.Is(err, errAborted) {
+		err = nil
+	}
+	if err != nil || !withdrawn {
+		return "", err
+	}
+	s, err := Describe(ctx, log, named)
+	if errors.Is(err, bus.ErrNone) { // the member withdrew before any other had begun
+		return schema.NextAttempt(named.ID), nil
+	}
+	if err != nil || !s.Propagate.OwnKey() || s.CheckRoster() != nil {
+		return "", err
+	}
+	machine, err := s.Auditor(nil)
+	if err != nil {
+		return "", err
+	}
+	t := NewTracker(log, machine, 0, 0)
+	err = t.Run(ctx, zerolog.Nop())
+	return t.successor(), err
+}
+
+// successor returns the ID of the next attempt if the session has ended with a withdrawal before
+// its first score round, and otherwise "".
+func (t *Tracker) successor() string {
+	sendsScores := func(r *trackedRound) bool { return r.plan.Phase == propagate.Encryption }
+	if !t.verified || !party.IsWithdrawal(t.failure) || slices.ContainsFunc(t.rounds, sendsScores) {
+		return ""
+	}
+	return schema.NextAttempt(t.session.ID)
+}
