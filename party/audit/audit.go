@@ -67,7 +67,7 @@ var ErrUnfinished = errors.New("the session has not ended yet: add --follow to w
 type Options struct {
 	Files      []string // evidence files to audit together; if empty, the log named in Config is read
 	Config     string   // path of a member's or the auditor's configuration file
-	Session    string   // ID of the session to audit; by default, all sessions in Files
+	Session    string   // ID of exactly one attempt; by default, all sessions in Files, or see Agreed
 	Month      string   // alternative to Session: audit the latest started attempt of a month (YYYY-MM)
 	Consortium string   // consortium file with the trusted public keys; defaults to the one in Config
 	IgnoreLag  []string // members whose missing latest heads cause a warning rather than an error
@@ -80,7 +80,10 @@ type Options struct {
 	Conn *jet.Conn
 
 	// Agreed optionally gives a session's expected parameters, which must match the ones that the
-	// members signed. If Month is also set, only this session and its retries are considered.
+	// members signed. It selects that session's last attempt, unless Session names another session.
+	// If Month is also set, only this session and its retries are considered. Without any of the
+	// three, an audit of the log takes the session from the results that Scores belongs to, or else
+	// from the configuration.
 	Agreed *config.Session
 
 	As     string // member whose computation is replayed, using the identity in Config
@@ -127,11 +130,12 @@ type Trace struct {
 
 // Validate returns an error if required options are missing or options conflict.
 func (o Options) Validate() error {
+	selects := o.Session != "" || o.Month != "" || o.sessionOfScores() != ""
 	replaysMember := o.As != "" || o.Grant != ""
 	switch {
 	case len(o.Files) == 0 && !o.hasConfig():
 		return errors.New("nothing to audit: pass a file from riskprop audit export, or --config to read the log")
-	case len(o.Files) == 0 && o.Session == "" && o.Month == "":
+	case len(o.Files) == 0 && !selects:
 		return errors.New("--month or --session is required: riskprop audit sessions lists the sessions")
 	case o.Session != "" && o.Month != "":
 		return errors.New("--month and --session cannot be used together")
@@ -179,7 +183,8 @@ func (o Options) loadConfig() (p *config.Party, err error) {
 // is [ErrUnfinished] if a session on a live log has not ended yet. In both cases Verify also
 // returns a report, unless the evidence is too damaged or incomplete to be audited.
 func Verify(ctx context.Context, o Options) (*Report, error) {
-	if err := o.Validate(); err != nil {
+	o, err := o.withSession()
+	if err := cmp.Or(err, o.Validate()); err != nil {
 		return nil, err
 	}
 	a := newAudit(o)
@@ -222,6 +227,9 @@ type audit struct {
 	replayer *replayer
 	bank     *bank // member whose computation is replayed, or nil
 	closers  []func()
+
+	exact    bool     // only the user may choose among a session's attempts
+	attempts []string // the attempts that the session file stands for; nil if one was named
 }
 
 func newAudit(o Options) *audit {
@@ -349,6 +357,9 @@ func (a *audit) checkReplayOptions(r *Report) error {
 	case a.Grant != "" && replayed == nil:
 		return fmt.Errorf("%s is for the session %s, which is not among those that were audited",
 			a.Grant, a.bank.grant.Session.ID)
+	case a.Scores != "" && !scored && !r.differs() && r.Sessions[0].NextAttempt != "":
+		return fmt.Errorf("there are no scores to compare with %s, since %s was abandoned: "+
+			"select the next attempt with --session %s", a.Scores, r.Sessions[0].Session, r.Sessions[0].NextAttempt)
 	case a.Scores != "" && !scored && !r.differs():
 		return fmt.Errorf("there are no scores to compare with %s: select a session that released scores",
 			a.Scores)

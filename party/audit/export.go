@@ -17,11 +17,15 @@ import (
 	"riskprop/party/session"
 )
 
-// Export copies a session from the log named in o.Config to a new file. o.Session or o.Month
-// selects the session. Unless alone is true, Export also copies any separate session that generated
-// the key. Calling Export again resumes an interrupted export. If the file is missing a message
-// part that the session needed, the error wraps [ErrRefuted].
+// Export copies a session from the log named in o.Config to a new file. The options select the
+// session as for [Verify]. Unless alone is true, Export also copies any separate session that
+// generated the key. Calling Export again resumes an interrupted export. If the file is missing a
+// message part that the session needed, the error wraps [ErrRefuted].
 func Export(ctx context.Context, o Options, file string, alone bool) error {
+	o, err := o.withSession()
+	if err != nil {
+		return err
+	}
 	a := newAudit(o.forLog())
 	defer a.close()
 	a.Session, a.Month = o.Session, o.Month
@@ -89,6 +93,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 	if a.Month != "" {
 		a.warnOfOtherRuns(ctx, newSession(found[len(found)-1]))
 	}
+	a.nameSuccessor(ctx, log, found[len(found)-1])
 	return nil
 }
 

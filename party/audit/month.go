@@ -19,7 +19,7 @@ import (
 	"riskprop/schema"
 )
 
-// findMonth resolves a.Month, if set, to a session ID and stores it in a.Session. It prefers the
+// findMonth resolves a.Month to a session ID and stores it in a.Session. It prefers the
 // latest attempt that all members have started, so that a rerun still waiting for members does not
 // hide an earlier result. If there is no such attempt, or a.Follow is set, it selects the latest
 // attempt.
@@ -28,9 +28,6 @@ import (
 // a session that the invitation does not name is selected only from evidence files, and only if
 // they contain no session of the month that it does name.
 func (a *audit) findMonth(ctx context.Context) error {
-	if a.Month == "" {
-		return nil
-	}
 	if a.Session != "" || !dates.IsMonth(a.Month) {
 		return errors.New("specify either a session or a month such as 2026-11")
 	}
@@ -71,6 +68,10 @@ func (a *audit) findMonth(ctx context.Context) error {
 		a.Agreed = a.Agreed.Renamed(a.Session)
 	}
 	others := slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == a.Session })
+	if len(others) > 0 && a.exact {
+		return fmt.Errorf("%s has several sessions, and a grant discloses a key: name one with --session: %s, or %s",
+			a.Month, human.Shorten(others), a.Session)
+	}
 	if len(others) > 0 {
 		a.Hooks.Notify(client.Info, "The session of %s is %s. --session selects its other attempts and runs: %s",
 			a.Month, a.Session, human.Shorten(others))

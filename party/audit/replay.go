@@ -139,6 +139,7 @@ func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *t
 	s.status = t.Status(r.now())
 	s.State, s.Rounds = s.status.State, s.status.Rounds
 	s.Code = s.status.Code
+	s.NextAttempt = s.status.NextAttempt
 	plan := machine.Round().Plan()
 	s.encrypting = plan.Phase == propagate.Encryption
 	s.opening = plan.Phase == propagate.Opening

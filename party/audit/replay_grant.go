@@ -18,6 +18,9 @@ import (
 // supervisor replay the member's side. If the session generates a key, as key generations and
 // propagations from protocol 6 on do, the grant also reveals the member's key share. Its holder
 // then counts as a colluding member, so an unfinished session must not be resumed.
+//
+// Grant never selects a later attempt, since a member that means an abandoned key would disclose
+// the one in use. It refuses a month that has several sessions.
 func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	p, err := o.loadConfig()
 	if err != nil {
@@ -26,6 +29,7 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	o.As, o.Grant = p.Name, ""
 	a := newAudit(o)
 	defer a.close()
+	a.exact = true
 	if err := a.open(ctx); err != nil {
 		return config.Grant{}, markDamaged(err)
 	}
@@ -46,6 +50,7 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 		// that the session has ended in every member's view.
 		a.Hooks.Notify(client.Warning, "the holder of a grant counts as a colluding bank: "+
 			"unless %s has ended with a result, never resume it", a.Session)
+		a.nameSuccessor(ctx, log, s)
 	}
 	return grant, err
 }

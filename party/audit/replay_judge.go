@@ -98,6 +98,9 @@ func (s *Session) setAborted(where string) {
 	if s.manifest.OwnKey() && s.Code != "" {
 		s.Outcome += " and the code " + s.Code
 	}
+	if s.NextAttempt != "" {
+		s.Outcome += ". The next attempt is named " + s.NextAttempt
+	}
 	if culprit != "" {
 		s.accusation = fmt.Sprintf("%s. %s blames %s. ", s.Outcome, by, culprit)
 		s.Outcome = s.accusation + "This replay has not come to the error; one of the side of " + by + " can"

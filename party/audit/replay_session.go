@@ -11,7 +11,7 @@ import (
 // sessionsOf returns the sessions in s that were selected for audit.
 func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Description, error) {
 	if a.Follow {
-		return a.replayer.follow(ctx, s, a.Session)
+		return a.follow(ctx, s)
 	}
 	return a.sources.describe(ctx, s, a.Session)
 }

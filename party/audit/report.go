@@ -85,6 +85,9 @@ type Session struct {
 	Rounds       []session.Round `json:"rounds"`
 	Bank         *Bank           `json:"bank,omitempty"` // set if the session was also replayed as one of the banks
 
+	// NextAttempt is the session that replaces this one if a member withdrew before the scores.
+	NextAttempt string `json:"next_attempt,omitempty"`
+
 	// Alerts lists each bank's alert limit and number of released scores, if alert_share is set.
 	Alerts []propagate.AlertCount `json:"alerts,omitempty"`
 

@@ -79,7 +79,7 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 			return err
 		}
 	}
-	return a.findMonth(ctx)
+	return a.findSession(ctx)
 }
 
 // dial connects to p's servers and selects the log to audit.
@@ -99,7 +99,7 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 	}
 	a.client.Consortium = s.consortium
 	a.sources.list = []*source{s}
-	if err := a.findMonth(ctx); err != nil {
+	if err := a.findSession(ctx); err != nil {
 		return err
 	}
 	err = s.resolveConsortium(ctx, a.Session)

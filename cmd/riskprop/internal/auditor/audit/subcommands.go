@@ -119,8 +119,8 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 // a session.
 type GrantOptions struct {
 	Config         string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Month          flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"Month, such as 2026-11 or last. Selects its latest started attempt."`
-	Session        flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"Session file or id."`
+	Month          flags.Month   `required:"" xor:"session" placeholder:"MONTH" help:"Month, such as 2026-11 or last. It must have only one session."`
+	Session        flags.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"Session id, or a session file for its first attempt."`
 	File           string        `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
 	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, instead of the log."`
 	Consortium     string        `placeholder:"FILE" help:"The consortium file that the session used (default: from --config)."`

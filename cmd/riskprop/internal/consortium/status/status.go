@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -94,7 +95,24 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if err := r.useSession(ctx, id, file); err != nil {
 		return err
 	}
+	if file != nil && file.Kind == schema.Propagate {
+		return r.showLastAttempt(ctx, file)
+	}
 	return r.showNamed(ctx, id, file)
+}
+
+// showLastAttempt shows the last attempt that the members have begun from a session file. With
+// --watch, it continues with each attempt that replaces that one.
+func (r *run) showLastAttempt(ctx context.Context, file *config.Session) error {
+	id, err := client.LastAttempt(ctx, r.log, r.known, file.ID)
+	for err == nil && slices.Contains(schema.Attempts(file.ID), id) {
+		if err := r.showNamed(ctx, id, file.Renamed(id)); err != nil || !r.Watch {
+			return err
+		}
+		named := party.Session{Proto: file.Kind, ID: id, Roster: r.client.Consortium.Roster()}
+		id, err = session.Successor(ctx, r.log, named)
+	}
+	return err
 }
 
 // showNamed shows the session with the given id. The session file is optional.
