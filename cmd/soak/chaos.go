@@ -86,6 +86,9 @@ func (c *chaos) restart(ctx context.Context, target string, servers []*cluster.P
 // disturbParty kills and restarts bank's party, deleting its results half of the time. Occasionally
 // the party stays down for longer than the decryption grace period (--grace).
 func (c *chaos) disturbParty(ctx context.Context, bank string) {
+	if !c.soak.claimKill() {
+		return
+	}
 	away, forget := time.Second, c.random.IntN(2) == 0
 	if c.random.IntN(8) == 0 {
 		away += 3 * c.soak.options.Grace

@@ -80,10 +80,28 @@ func readSeed(t *testing.T, path string) [32]byte {
 	return [32]byte(seed)
 }
 
-// records returns the digests of all heads and of the parts that they list, by subject.
+// unfinishedSlots returns the slots of the parts that members may have written, or withheld, in the
+// two rounds that an abort has left unfinished.
+func unfinishedSlots(abort schema.Slot) (slots []schema.Slot) {
+	const maxParts = 4 // per message, with the test's short keys
+	for _, slot := range []schema.Slot{abort, {Session: abort.Session, Proto: abort.Proto, Round: abort.Round - 1}} {
+		for _, slot.From = range banks() {
+			for _, slot.To = range append(banks(), schema.All) {
+				for slot.Part = range schema.Part(maxParts) {
+					slots = append(slots, slot)
+				}
+			}
+		}
+	}
+	return slots
+}
+
+// records returns the digests of all heads, of the parts that they list, and of the parts that
+// precede an abort, by subject.
 func (r *reader) records(ctx context.Context) (map[string][32]byte, error) {
 	records := make(map[string][32]byte)
 	recipients := make(map[string]string) // recipient of each part, by subject
+	optional := make(map[string]bool)     // subjects of the parts that an abort may have prevented
 	caughtUp := errors.New("caught up")
 	err := r.logs["alice"].Tail(ctx, 0, bus.Heads, func(record bus.Record) error {
 		records[record.Subject] = sha256.Sum256(record.Data)
@@ -97,6 +115,12 @@ func (r *reader) records(ctx context.Context) (map[string][32]byte, error) {
 		for slot := range event.Listed() {
 			recipients[slot.Subject()] = slot.To
 		}
+		if event.Head.Abort != nil {
+			for _, slot := range unfinishedSlots(event.Slot) {
+				recipients[slot.Subject()] = slot.To
+				optional[slot.Subject()] = true
+			}
+		}
 		return nil
 	}, func() error { return caughtUp })
 	if !errors.Is(err, caughtUp) {
@@ -107,6 +131,9 @@ func (r *reader) records(ctx context.Context) (map[string][32]byte, error) {
 			to = "alice"
 		}
 		data, err := r.logs[to].Get(ctx, subject)
+		if errors.Is(err, bus.ErrNone) && optional[subject] {
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -72,6 +72,27 @@ func TestHandleLine(t *testing.T) {
 	}
 }
 
+// Kills are limited until some attempt has its key, and a later attempt counts as progress.
+func TestKillsLeaveAttempts(t *testing.T) {
+	progress := 0
+	run := &cluster.Session{SessionConfig: cluster.SessionConfig{ID: "run"}}
+	s := &soak{current: newSession(run, func() { progress++ })}
+	s.handleLine("bob", `{"session":"run","round":9,"name":"moduli","message":"round complete"}`)
+	s.handleLine("bob", `{"session":"run-try2","round":0,"name":"agree","message":"round complete"}`)
+	s.handleLine("alice", `{"session":"run","round":10,"name":"biprime","message":"round complete"}`)
+	kills := 0
+	for s.claimKill() {
+		kills++
+	}
+	if kills != 6 || progress != 2 || s.current.attempt != 1 {
+		t.Errorf("%d kills, progress %d times, attempt %d", kills, progress, s.current.attempt)
+	}
+	s.handleLine("bob", `{"session":"run-try2","round":20,"name":"prove","message":"round complete"}`)
+	if !s.claimKill() {
+		t.Error("no party may be killed after the key")
+	}
+}
+
 // A party is restarted only after exit status 1, and at most maxRetries times.
 func TestRetry(t *testing.T) {
 	s := &soak{current: newSession(new(cluster.Session), nil)}
