@@ -158,7 +158,8 @@ func TestAbandonedKeysNeedReview(t *testing.T) {
 		calls := begin(l, name)
 		var rounds []int
 		for _, id := range schema.Attempts("run-2025-02") {
-			rounds = append(rounds, l.cheat(name, id, true))
+			// A subtest closes its connections, of which the server allows only a few.
+			l.step(id, func(_ *testing.T, l *league) { rounds = append(rounds, l.cheat(name, id, true)) })
 			if len(rounds) == 1 { // a restart does not reset the count
 				calls[0].says("charlie ended " + id).kill()
 				calls[0] = l.start("alice", name)

@@ -177,7 +177,7 @@ func TestAttemptsOfAMonth(t *testing.T) {
 	for _, line := range []string{
 		"audit export -c alice.yaml --month 2026-01 --file second",
 		"audit export -c alice.yaml --session run-2026-01 --file first",
-		"audit grant -c alice.yaml --month 2026-01 --file grant --passphrase-file secret",
+		"audit grant -c alice.yaml --session " + second + " --file grant --passphrase-file secret",
 	} {
 		clitest.MustRun(t, strings.Fields(line)...)
 	}
