@@ -28,10 +28,7 @@ func EditedCases(dir string) (paths []string, err error) {
 	own := ReadRun(dir)
 	runs := []Run{own}
 	if own.Month() != "" {
-		if dir, err = filepath.Abs(dir); err != nil {
-			return nil, err
-		}
-		if runs, err = AllRuns(ScoresOf(dir)); err != nil {
+		if runs, err = runsBeside(dir); err != nil {
 			return nil, err
 		}
 	}
@@ -55,6 +52,21 @@ func EditedCases(dir string) (paths []string, err error) {
 		}
 	}
 	return paths, nil
+}
+
+// runsBeside returns the runs and local reports in the results folder that holds the run in dir. If
+// dir is a link, it includes those beside the link's target.
+func runsBeside(dir string) ([]Run, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	runs, err := AllRuns(ScoresOf(dir))
+	if target := ScoresOf(resolve(dir)); err == nil && target != resolve(ScoresOf(dir)) {
+		others, err := AllRuns(target)
+		return append(runs, others...), err
+	}
+	return runs, err
 }
 
 // keep moves the file at from to a kept copy of the table at path, and warns unless warn is nil.

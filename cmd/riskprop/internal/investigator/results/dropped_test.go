@@ -157,6 +157,8 @@ func TestRequestForAllAfterEdit(t *testing.T) {
 	setUpBank(t)("run-2026-11", "1")
 	write(t, firstCases, drop(read(t, firstCases), payer))
 	wantDropped(t, request+" --all", payer)
+	wantDropped(t, request+" --all --cases "+firstCases, payer)
+	wantDropped(t, request+" --all --cases mine.csv", payer)
 }
 
 func TestRequestAfterRepeat(t *testing.T) {
@@ -174,6 +176,9 @@ func TestRequestAfterRepeat(t *testing.T) {
 	run(t, 0, "report --data data/2026-11/bob.run-2026-11 --scores "+firstRun)
 	wantDropped(t, request, payer)
 	wantDropped(t, "request --data data/2026-11/bob --scores scores/run-2026-11-2 --case 1 --out requests", payer)
+	if os.Symlink("scores/run-2026-11-2", "latest") == nil { // Windows may not allow links
+		wantDropped(t, "request --data data/2026-11/bob --scores latest --case 1 --out requests", payer)
+	}
 	requested(t, strings.Replace(request, "2026-11", "2026-12", 1))
 
 	// A joint result replaces the local report, of which only the kept copy remains.
