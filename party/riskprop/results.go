@@ -42,6 +42,9 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	if r.name != manifest.Session {
 		result.Run.Session = r.name
 		result.Run.Attempt = manifest.Session
+		if r.Config.Scores != "" && r.Config.Store().HasScores(manifest.Session) { // a month has the same run
+			result.Run.SupersededBy = manifest.Session
+		}
 	}
 	result.Run.Consortium = r.Consortium.Fingerprint()
 	result.Run.Transcript = r.outcome.Transcript

@@ -131,7 +131,7 @@ func ReadMarks(p *config.Party, now time.Time) (marks []Mark, problems texts) {
 	unreadable(p.Scores, err)
 	for _, r := range runs {
 		if (r.Bank == p.Name && r.Consortium != "") || (r.Err != nil && !r.Missing()) {
-			add(Mark{r.Session, r.Covers(), "", r.Transcript, schema.Propagate, r.File(), ""}, r.Err)
+			add(Mark{r.LastAttempt(), r.Covers(), "", r.Transcript, schema.Propagate, r.File(), ""}, r.Err)
 		}
 	}
 	sent, err := files.SentFiles()
