@@ -64,16 +64,17 @@ func (a *audit) findSession(ctx context.Context) error {
 	a.attempts = attempts
 	last, err := a.lastAttempt(ctx)
 	if err == nil && last != a.Agreed.ID {
-		a.Hooks.Notify(client.Info, "The last attempt of %s is %s. --session %[1]s selects the first.",
-			a.Agreed.ID, last)
+		a.Hooks.Notify(client.Info, "The last attempt of %s is %s.", a.Agreed.ID, last)
 		a.selectAttempt(last)
 	}
 	return err
 }
 
-// selectAttempt makes a.Agreed, and a.Session if it is set, name the attempt id.
+// selectAttempt makes a.Agreed and a.Session name the attempt id, unless they are unset.
 func (a *audit) selectAttempt(id string) {
-	a.Agreed = a.Agreed.Renamed(id)
+	if a.Agreed != nil {
+		a.Agreed = a.Agreed.Renamed(id)
+	}
 	if a.Session != "" {
 		a.Session = id
 	}
@@ -103,21 +104,22 @@ func (a *audit) lastAttempt(ctx context.Context) (string, error) {
 // nameSuccessor tells the user if the session that was exported or granted is an abandoned attempt.
 func (a *audit) nameSuccessor(ctx context.Context, log *source, s *session.Description) {
 	if next, _ := session.Successor(ctx, log.log, s.Session); next != "" { // an audit reports any error
-		a.Hooks.Notify(client.Warning, "%s was abandoned before its scores, and this file does not cover the next "+
-			"attempt: select that with --session %s", s.ID, next)
+		a.Hooks.Notify(client.Warning, "%s was abandoned before its scores, and this file covers no other attempt: "+
+			"if the banks have tried again, select the next with --session %s", s.ID, next)
 	}
 }
 
 // follow shows the selected session until it ends, and then each attempt that replaces it, if the
-// session comes from a session file. It returns the last one.
+// session comes from a session file or a month. It returns the last one.
 func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, error) {
 	for {
 		found, err := a.replayer.follow(ctx, s, a.Session)
-		if err != nil || a.attempts == nil {
-			return found, err
+		if err != nil {
+			return nil, err
 		}
 		next, err := session.Successor(ctx, s.log, found[len(found)-1].Session)
-		if err != nil || !slices.Contains(a.attempts, next) {
+		ofMonth := a.Month != "" && a.runIndex(&session.Description{Session: party.Session{ID: next}}) >= 0
+		if err != nil || !(ofMonth || slices.Contains(a.attempts, next)) {
 			return found, err
 		}
 		a.selectAttempt(next)

@@ -99,7 +99,7 @@ func (s *Session) setAborted(where string) {
 		s.Outcome += " and the code " + s.Code
 	}
 	if s.NextAttempt != "" {
-		s.Outcome += ". The next attempt is named " + s.NextAttempt
+		s.Outcome += ". If the banks try again, the next attempt is " + s.NextAttempt
 	}
 	if culprit != "" {
 		s.accusation = fmt.Sprintf("%s. %s blames %s. ", s.Outcome, by, culprit)

@@ -97,6 +97,12 @@ func (s *source) find(ctx context.Context, id string) ([]*session.Description, e
 // explainNoSession returns the error to report when session id is not found. name describes the
 // sources searched.
 func (s *source) explainNoSession(ctx context.Context, id, name string) error {
+	for _, listed := range s.sessions {
+		if slices.Contains(schema.Attempts(id)[1:], listed.ID) {
+			return fmt.Errorf("%s does not have %s, but a later attempt: select that with --session %s",
+				s.name, id, listed.ID)
+		}
+	}
 	if s.live == nil || schema.ValidateSession(id) != nil {
 		return errNoSession(id, name)
 	}

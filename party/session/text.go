@@ -171,7 +171,7 @@ func (s Status) Sentences() []string {
 		}
 		list := []string{text + ": " + s.Reason}
 		if s.NextAttempt != "" {
-			list = append(list, "No score was sent. The next attempt is named "+s.NextAttempt+".")
+			list = append(list, "No score was sent. If the banks try again, the next attempt is "+s.NextAttempt+".")
 		}
 		return list
 	case Failed:

@@ -81,6 +81,7 @@ func TestPartyAfterARestart(t *testing.T) {
 
 	l.step("restart", func(t *testing.T, l *league) {
 		follow := l.launch("auditor", "audit", "--json", "--follow", "--session", file)
+		followMonth := l.launch("auditor", "audit", "--json", "--follow", "--month", name)
 		watch := l.launch("auditor", "status", "--watch", "--session", file)
 		bob, charlie := party(l, "bob"), party(l, "charlie")
 		l.interruptParty(file, "moduli")
@@ -89,8 +90,10 @@ func TestPartyAfterARestart(t *testing.T) {
 		for _, c := range []*invocation{twin, bob, charlie} {
 			wantDone(t, c)
 		}
-		if s := decoded[audit.Report](t, follow.succeeds()).Sessions[0]; s.History != o.Transcript {
-			t.Errorf("audit --follow ends with %s", s.Session)
+		for _, c := range []*invocation{follow, followMonth} {
+			if s := decoded[audit.Report](t, c.succeeds()).Sessions[0]; s.History != o.Transcript {
+				t.Errorf("%q ends with %s", c.cmd.Args, s.Session)
+			}
 		}
 		if text := watch.succeeds() + watch.stderr; !strings.Contains(text, "ended with a result") {
 			t.Errorf("status --watch ends with %s", text)
@@ -104,6 +107,7 @@ func TestPartyAfterARestart(t *testing.T) {
 		l.wantSessions("*", first, second)
 		l.wantPlain(name, first, founders()...)
 		l.mustRunAs("alice", "report", "--month", name)
+		l.mustRunAs("bob", "audit", "sessions", "--strict") // compares the bank's files with the log
 	})
 
 	l.step("a session file or results follow", func(t *testing.T, l *league) {
@@ -162,6 +166,10 @@ func TestPartyAfterARestart(t *testing.T) {
 			t.Errorf("%+v", o)
 		}
 		audited(l, "--session", second, "--as", "alice", "--scores", scores)
+		o = l.runAs("alice", "audit", l.path("last.rplog"), "--session", first)
+		if o.Status != cli.StatusFailed || !strings.Contains(o.Stderr, "--session "+second) {
+			t.Errorf("%+v", o)
+		}
 	})
 
 	l.step("a grant never follows", func(t *testing.T, l *league) {
@@ -198,8 +206,11 @@ func TestPartyAfterARestart(t *testing.T) {
 		if l.read("alice/scores/"+second+"/scores.csv") != fileText(t, scores) {
 			t.Error("monthly has other scores")
 		}
-		if run := store.ReadRun(l.path("alice/scores/" + first)); run.SupersededBy != second {
-			t.Errorf("%+v", run)
+		for range 2 { // running party again does not make its folder the month's current one
+			if run := store.ReadRun(l.path("alice/scores/" + first)); run.SupersededBy != second {
+				t.Errorf("%+v", run)
+			}
+			wantDone(t, party(l, "alice"))
 		}
 		l.awaitStanding(name, month.Done, "alice")
 		l.wantSent(name, second)
