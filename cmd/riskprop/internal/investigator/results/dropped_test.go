@@ -79,9 +79,6 @@ func wantDropped(t *testing.T, command string, ids ...string) {
 		cases = drop(cases, id)
 	}
 	write(t, remedy[2], cases)
-	if strings.Contains(message, "without --all") {
-		command = strings.Replace(command, " --all", "", 1)
-	}
 	text := requested(t, command+" "+remedy[3])
 	for _, id := range []string{payer, payee} {
 		if dropped := strings.Contains(strings.Join(ids, " "), id); strings.Contains(text, id) == dropped {
@@ -138,13 +135,15 @@ func TestRequestWithSeveralKeptCopies(t *testing.T) {
 	clitest.Check(t, os.Rename(firstRun+"/cases.kept-2.csv", firstRun+"/cases.kept-may.csv"))
 	wantRefusal(t, request, payer, payee, "cases.kept-may.csv", "cases.kept-3.csv")
 
-	// Making an edit again settles it, and so does naming the current cases.
+	// Making an edit again settles it, and so does a file of one's own.
 	write(t, firstCases, drop(cases, payer))
-	wantDropped(t, request+" --all", payee, payer)
+	wantRefusal(t, request+" --all", payee, payer)
 	clitest.Check(t, os.Remove(firstRun+"/cases.kept-3.csv"))
 	requested(t, request)
 	rebuildAfter(cases)
-	if !strings.Contains(requested(t, request+" --cases "+firstCases), payer) {
+	wantDropped(t, request+" --cases "+firstCases, payer)
+	write(t, "mine.csv", cases)
+	if !strings.Contains(requested(t, request+" --cases mine.csv"), payer) {
 		t.Error("--cases does not decide")
 	}
 
@@ -156,9 +155,13 @@ func TestRequestWithSeveralKeptCopies(t *testing.T) {
 func TestRequestForAllAfterEdit(t *testing.T) {
 	setUpBank(t)("run-2026-11", "1")
 	write(t, firstCases, drop(read(t, firstCases), payer))
-	wantDropped(t, request+" --all", payer)
-	wantDropped(t, request+" --all --cases "+firstCases, payer)
-	wantDropped(t, request+" --all --cases mine.csv", payer)
+	write(t, "mine.csv", read(t, firstCases))
+	for _, command := range []string{request, request + " --cases " + firstCases, request + " --cases mine.csv"} {
+		wantRefusal(t, command+" --all", payer, "without --all")
+		if text := requested(t, command); strings.Contains(text, payer) || !strings.Contains(text, payee) {
+			t.Errorf("%s: %s", command, text)
+		}
+	}
 }
 
 func TestRequestAfterRepeat(t *testing.T) {
@@ -193,13 +196,14 @@ func TestRequestWithUnusableCopy(t *testing.T) {
 	setUpBank(t)("run-2026-11", "1")
 	const kept = firstRun + "/cases.kept-1.csv"
 	cases := read(t, firstCases)
+	write(t, "mine.csv", cases)
 	for _, text := range []string{
 		"", "PK\x03\x04\x00", cases + "called alice\n", strings.Replace(cases, ",ask,", ",x,", 1),
 		strings.ReplaceAll(cases, "NL-BOB-00", ""), // as a spreadsheet changes ids
 	} {
 		write(t, kept, text)
 		wantRefusal(t, request, "cases.kept-1.csv")
-		requested(t, request+" --cases "+firstCases)
+		requested(t, request+" --cases mine.csv")
 	}
 	if runtime.GOOS == "windows" || os.Geteuid() == 0 {
 		return // permissions would not prevent reading
