@@ -134,7 +134,7 @@ func TestReadmeReplaysBeforeTeardown(t *testing.T) {
 }
 
 // TestTrialOfTheReadme runs the README's commands on a stock server without authentication. One
-// bank is killed and resumes from a different directory.
+// bank is killed, and begins the next attempt from a different directory.
 func TestTrialOfTheReadme(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -165,14 +165,16 @@ func TestTrialOfTheReadme(t *testing.T) {
 	s.run("cp -r trial/alice 'other place'")
 	s.run("rm -r trial/alice")
 	phases := captures(`(?m)^  (\w+) +\d+ rounds? `, s.run("riskprop party -c 'other place'"))
-	if want := "setup keygen encryption scores packing comparison opening"; strings.Join(phases, " ") != want {
+	// The kill comes during the key generation, so the first attempt ends after its setup.
+	if want := "setup setup keygen encryption scores packing comparison opening"; strings.Join(phases, " ") != want {
 		t.Errorf("the party has left the phases %q", phases)
 	}
 	s.wait(append(followers, bob, charlie)...)
 	const row = `(?m)^ *(\d+(?:-\d+)?  \S+ .*→.*)$` // a wide range such as 106-107 has no leading space
 	rows := captures(row, s.run("riskprop replay -c trial/bob"))
 	for i := range followed {
-		got := captures(row, followed[i].String())
+		_, secondAttempt, _ := strings.Cut(followed[i].String(), "trial-try2")
+		got := captures(row, secondAttempt)
 		if len(rows) < 20 || len(got) < len(rows) || !slices.Equal(got[:len(rows)], rows) {
 			t.Errorf("--follow shows\n%s\nand a later replay %q", &followed[i], rows)
 		}
