@@ -115,13 +115,13 @@ func (p *Party) open(ctx context.Context) (*run, error) {
 type Outcome struct {
 	Party      string        `json:"party"`
 	Session    string        `json:"session"`
-	Attempt    string        `json:"attempt"` // the last attempt's ID on the log, such as Session or Session-try2
 	Protocol   string        `json:"protocol"`
 	Verdict    party.Verdict `json:"verdict"`
 	Culprit    string        `json:"culprit,omitempty"` // the member that is blamed
 	Reason     string        `json:"reason,omitempty"`  // error message, if any
 	Key        string        `json:"key,omitempty"`     // key id in hexadecimal
 	Seconds    float64       `json:"seconds"`
+	Attempt    string        `json:"attempt"`              // ID of the last attempt, such as Session-try2
 	Transcript string        `json:"transcript,omitempty"` // hash of the session's heads, if it has a result
 	Records    int           `json:"records_written"`
 	Bytes      int64         `json:"bytes_written"`
