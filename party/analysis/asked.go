@@ -160,7 +160,7 @@ func (r *Result) monthBounds() (before, after float64) {
 func (r *Result) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
 	var e *Entry
 	named := r.endpoint(a.ID)
-	for _, id := range []string{a.ID, ledger.NormalizeID(a.ID), strings.ToUpper(a.ID), strings.ToLower(a.ID)} {
+	for _, id := range append(ledger.Spellings(a.ID), strings.ToUpper(a.ID), strings.ToLower(a.ID)) {
 		if p := pairOf(named, r.endpoint(id)); e == nil && p.from == p.to {
 			e = r.work().own(r, r.endpoint(id))
 		}

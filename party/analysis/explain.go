@@ -13,7 +13,7 @@ import (
 // Find returns the account with the given id. It also accepts IBANs with spaces or in lower case,
 // and ids escaped as in scores.csv.
 func (r *Result) Find(id string) (Account, bool) {
-	for _, id := range []string{id, ledger.NormalizeID(id), ledger.Unescape(id)} {
+	for _, id := range append(ledger.Spellings(id), ledger.Unescape(id)) {
 		if at := slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == id }); at >= 0 {
 			return r.Accounts[at], true
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/unicode/norm"
 	"golang.org/x/text/width"
 )
 
@@ -16,22 +17,31 @@ const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28
 	"NO15 OM23 PK24 PL28 PS29 PT25 QA29 RO24 RS22 RU33 SA24 SC31 SD18 SE24 SI19 SK24 SM27 SO23 ST25 SV28 TL23 TN24 " +
 	"TR26 UA29 VA22 VG24 XK20 YE30"
 
-// NormalizeID returns an IBAN in its electronic form: upper case, without separators or an "IBAN"
+// NormalizeID returns the form in which ids are converted and compared: composed (Unicode NFC) and,
+// for an IBAN, in upper case without separators.
+func NormalizeID(id string) string { return normalizeIBAN(norm.NFC.String(id)) }
+
+// Spellings returns the forms in which a data folder may hold the account id: as given, normalized
+// and decomposed.
+func Spellings(id string) []string { return []string{id, NormalizeID(id), norm.NFD.String(id)} }
+
+// normalizeIBAN returns an IBAN in its electronic form: upper case, without separators or an "IBAN"
 // prefix. Any other id, such as NL-ALICE-0017 or a case-sensitive hash, is returned unchanged.
+// Reading a data folder must change ids in no other way, since audits recompute sessions from it.
 //
 // An id is treated as an IBAN if it starts with two letters and two digits, and has at least two
 // of: the right length for its country, a valid checksum, and typical formatting (spaces, the
 // prefix, or only digits after the bank code). Test data with made-up check digits is therefore
 // normalized too.
-func NormalizeID(id string) string {
+func normalizeIBAN(id string) string {
 	if len(id) < 15 || !mayChange(id) {
 		return id
 	}
 	return compactIBAN(id)
 }
 
-// mayChange cheaply reports whether NormalizeID might change id. It rules out most ids that do not
-// start like an IBAN or already consist of upper-case letters and digits.
+// mayChange cheaply reports whether normalizeIBAN might change id. It rules out most ids that do
+// not start like an IBAN or already consist of upper-case letters and digits.
 func mayChange(id string) bool {
 	if strings.EqualFold(id[:4], "IBAN") {
 		return true
@@ -58,7 +68,7 @@ func mayChange(id string) bool {
 	return false
 }
 
-// compactIBAN is the slow path of NormalizeID.
+// compactIBAN is the slow path of normalizeIBAN.
 func compactIBAN(id string) string {
 	compact := make([]byte, 0, 40)
 	spaced, punctuated := false, false

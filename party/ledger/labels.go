@@ -202,12 +202,10 @@ func (labels *Labels) add(id string, e Event, outcomesOnly bool) {
 // speller returns a function that converts an account id to the spelling used in l. It normalizes
 // ids that are not in l.
 func (l *Ledger) speller() func(id string) string {
-	spelled := make(map[string]string) // normalized id to original; protocol 4 ledgers keep ids verbatim
-	if !l.Rules.Reconcile {
-		for _, a := range l.Accounts {
-			if normal := NormalizeID(a.ID); normal != a.ID {
-				spelled[normal] = a.ID
-			}
+	spelled := make(map[string]string) // normalized id to original; a ledger does not normalize every id
+	for _, a := range l.Accounts {
+		if normal := NormalizeID(a.ID); normal != a.ID {
+			spelled[normal] = a.ID
 		}
 	}
 	return func(id string) string {

@@ -177,7 +177,7 @@ func (r *reader) parseSide(t *table, idColumn, bankColumn int) (side, error) {
 			return s, err
 		}
 		if reconcile {
-			id = NormalizeID(id)
+			id = normalizeIBAN(id)
 		}
 		if reconcile && s.own {
 			s.number = cmp.Or(b.accounts.Get(id), b.accounts.Get(twin(id)))

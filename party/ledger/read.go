@@ -224,7 +224,7 @@ func (r *reader) parseAccount(t *table, a *accountRow) bool {
 		return false
 	}
 	if r.ledger.Rules.Reconcile {
-		a.id = NormalizeID(a.id)
+		a.id = normalizeIBAN(a.id)
 	}
 	a.scores, a.err = t.initialScores()
 	if a.err == nil && !t.isZero(accountFunds) {
