@@ -21,7 +21,7 @@ import (
 type Map struct {
 	Delimiter rune            // field separator; 0 to detect it from the header
 	Decimal   rune            // decimal separator; 0 to detect it
-	Encoding  string          // character encoding; empty to detect it
+	Encoding  string          // character encoding; empty for UTF-8
 	Sheet     string          // worksheet name; empty selects the sheet with the mapped columns
 	Header    *bool           // whether a table mapped by column position has a header row; nil to detect it
 	Missing   map[string]bool // extra upper-case values that mean "no account" or "no bank"
@@ -51,11 +51,15 @@ type Map struct {
 	Sources      []Source // additional transaction layouts; if there are any, Transactions is optional
 	AccountFiles []string // path patterns of the account tables, as in Source.Files
 
-	Dismiss []string // warnings about a table's structure to suppress, such as "change-feeds"
+	Dismiss []string // findings that the user has declared false, such as [IdenticalRows]
 }
 
 // OutsideBank stands in for a bank that an export does not name. No member can have this name.
 const OutsideBank = "(outside)"
+
+// JoinBanks is the remedy if only a table of accounts names the banks.
+const JoinBanks = "join the banks into the payments, and map them as source_bank and destination_bank " +
+	"(see docs/data.md#banks-in-a-table-of-accounts)"
 
 // TransactionColumns are the columns of a table of transactions.
 type TransactionColumns struct {
@@ -134,7 +138,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	m.mapSources(described)
 	if described.Accounts.Bank != "" &&
 		!described.hasColumn(func(c TransactionColumns) string { return c.SourceBank }) {
-		m.refuse("accounts", "remove the column bank, since the transactions name no banks")
+		m.refuse("accounts", "the column bank needs transactions that name their banks too: "+JoinBanks)
 	}
 	m.mapTime(described)
 	m.checkSourceTimes(described)
@@ -145,21 +149,6 @@ func ParseMap(file string, data []byte) (*Map, error) {
 		return nil, err
 	}
 	return described, nil
-}
-
-// dismissed reads the optional "dismiss" field, which lists warnings about table structure to
-// suppress.
-func (m *yamlMap) dismissed() []string {
-	if !m.has("dismiss") {
-		return nil
-	}
-	shapes := []string{"one-number-under-two-codes", "double-entry-books", "accounts-in-two-columns", "change-feeds"}
-	return m.texts("dismiss", len(shapes), func(name string) error {
-		if !slices.Contains(shapes, name) {
-			return errors.New("this must be one of " + strings.Join(shapes, ", "))
-		}
-		return nil
-	})
 }
 
 // mapFormat reads the file format settings, such as the encoding and delimiter.

@@ -69,7 +69,7 @@ func TestParseMapRefuses(t *testing.T) {
 		"version: 1\ntransactions: {source: a, amount: c}\n": "transactions.destination is missing",
 		small:                          "time is missing: specify the time format of column t, such as time: {layout: YYYY-MM-DD, period: 7d}",
 		noTime + ", source_bank: s}\n": "transactions: set both source_bank and destination_bank",
-		noTime + "}\naccounts: {id: i, bank: b}\n":                                            "accounts: remove the column bank, since the transactions name no banks",
+		noTime + "}\naccounts: {id: i, bank: b}\n":                                            "source_bank and destination_bank",
 		timed + "rates: {EUR: 1, JPY: 0.006}\n":                                               "rates: also set transactions.currency to the currency column",
 		timed + "rates: {JPY: 0.006}\n":                                                       "rates: also set transactions.currency",
 		noTime + "}\ntime: {layout: YYYY-MM-DD, period: 7d}\n":                                "time: also set transactions.time to the time column",

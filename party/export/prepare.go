@@ -47,6 +47,7 @@ type Reply struct {
 	Alarms   alarm.List   `json:"alarms,omitempty"`   // anomalies, such as large changes from an earlier month
 	Warnings warning.List `json:"warnings,omitempty"` // other problems, and any details that explain Error
 	Error    string       `json:"error,omitempty"`    // why the export was rejected
+	NotText  bool         `json:"not_text,omitempty"` // a cause of Error is text that is not valid UTF-8
 }
 
 // envelope wraps each message. Its format is the same in all protocol versions.

@@ -24,7 +24,7 @@ func TestSavedFormsGiveTheSameLedger(t *testing.T) {
 	want, _ := readAs(false, accounts, transactions)
 	for name, edits := range map[string][]string{
 		"title":        {"id,", "Accounts\n\nid,", "id_source", "sep=,\n# May\nid_source"},
-		"German":       {"9000", "9.000", ",", ";", ".", ",", "é", "\xe9"},
+		"German":       {"9000", "9.000", ",", ";", ".", ","},
 		"headers":      {"risk_score", "Risk Score", "own_funds", "OwnFunds", "bank_", "Bank-"},
 		"numbers":      {"0.25", "25%", "1500.50", "1.5005E+03", "9000.30", "+€9 000.30", ",0.00", ",-"},
 		"data frame":   {",0,EUR", ",0.0,eur", "9000.30", "9000.299999999999"},

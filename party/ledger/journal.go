@@ -133,7 +133,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 	f.Data = withoutFooter(f.Data)
 	t, err := format.open(f)
 	if err != nil {
-		j.BadLines.Add(err)
+		j.BadLines.Add(withEncodingKey(err))
 		return j
 	}
 	j.HasDates = t.has(journalDate)
@@ -148,7 +148,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 			word := words.index(t.Text(journalLabel))
 			e, err = j.event(t, words.texts[word], meanings)
 		}
-		j.BadLines.Add(err)
+		j.BadLines.Add(withEncodingKey(err))
 		if e.Meaning != "" {
 			e.Date = Date(dates.index(withoutTime(t.Text(journalDate))))
 			j.Events = append(j.Events, e)
@@ -172,6 +172,14 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 		j.Events = append([]Event(nil), j.Events...)
 	}
 	return j
+}
+
+// withEncodingKey adds the remedy to an error about invalid text, and returns others unchanged.
+func withEncodingKey(err error) error {
+	if errors.Is(err, tabular.ErrEncoding) {
+		return fmt.Errorf("%w, or name its encoding in labels.yaml, such as encoding: windows-1252", err)
+	}
+	return err
 }
 
 // isExport reports whether the file appears to be exported from a case management system rather

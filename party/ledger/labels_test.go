@@ -74,6 +74,37 @@ func TestParseLabelsKeepsSpellings(t *testing.T) {
 	}
 }
 
+// A stored folder keeps its spelling of an id, and labels find the account in either Unicode form.
+func TestLabelsMatchEitherComposition(t *testing.T) {
+	forms := []string{"Gr\u00fcn", "Gru\u0308n"}
+	for _, stored := range forms {
+		l, err := readAs(true, "id,risk_score\n"+stored+",0\n", goodHeader)
+		if err != nil || l.Accounts[0].ID != stored {
+			t.Fatalf("%+q: %+v, %v", stored, l, err)
+		}
+		for _, labelled := range forms {
+			labels, err := readLabels(l, File{"L.csv", []byte("id,label\n" + labelled + ",reported\n")})
+			if err != nil || !maps.Equal(labels.ByID, map[string]string{stored: Reported}) {
+				t.Errorf("%+q in %+q: %+q, %v", labelled, stored, labels.ByID, err)
+			}
+		}
+	}
+}
+
+func TestLabelsInWindows1252(t *testing.T) {
+	noted := File{"L.csv", []byte("id,label,Begr\xfcndung\na,reported,Geldw\xe4sche\n")}
+	if j := ReadJournal(noted, JournalFormat{}); j.Err() != nil || len(j.Events) != 1 {
+		t.Errorf("umlauts in a note: %v, %v", j.Events, j.Err())
+	}
+	used := File{"L.csv", []byte("id,label\nGr\xfcn,reported\n")}
+	if j := ReadJournal(used, JournalFormat{}); j.Err() == nil || !strings.Contains(j.Err().Error(), "labels.yaml") {
+		t.Errorf("umlauts in an id: %v, %v", j.Events, j.Err())
+	}
+	if j := ReadJournal(used, JournalFormat{Encoding: "windows-1252"}); j.Err() != nil || j.Events[0].ID != "Grün" {
+		t.Errorf("with the encoding: %v, %v", j.Events, j.Err())
+	}
+}
+
 func TestSummaryDescribesByID(t *testing.T) {
 	labels, _ := readLabels(new(Ledger), File{"L.csv", []byte("id,label\na,SAR\nb,reported\n")})
 	counted, others, _ := strings.Cut(labels.Summary, ";")

@@ -66,7 +66,9 @@ func (t *table) locate(header []string, required int, find func(header []string,
 		fields := find(header, column)
 		if len(fields) == 0 && i < required {
 			err := fmt.Errorf("the header has %s", QuoteAll(header))
-			if tabular.LooksLikeData(header) {
+			if invalid := tabular.CheckText(header...); invalid != nil {
+				err = fmt.Errorf("%w, which is %w", err, invalid)
+			} else if tabular.LooksLikeData(header) {
 				err = fmt.Errorf("%w, which looks like data: add a header line", err)
 			}
 			return &ValueError{Where: fmt.Sprintf("%s:%d: column %s is missing", t.Name, t.line, column), Err: err}

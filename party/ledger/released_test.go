@@ -1,13 +1,28 @@
 package ledger
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"riskprop/crypto/fixed"
 )
+
+// converted applies the documented migration to a file that releases up to 0.9.0 read as
+// Windows-1252: it converts the text to UTF-8. They read it so only up to the first valid UTF-8.
+func converted(text []byte) []byte {
+	end := bytes.IndexFunc(text, func(c rune) bool { return c >= utf8.RuneSelf && c != utf8.RuneError })
+	if end < 0 {
+		end = len(text)
+	}
+	start, _ := charmap.Windows1252.NewDecoder().Bytes(text[:end]) // every byte decodes
+	return append(start, text[end:]...)
+}
 
 // Stored runs and members that have not upgraded depend on these digests. The expected values come
 // from release 0.2.0 and must never change.
@@ -27,9 +42,9 @@ func TestReleasedDigests(t *testing.T) {
 		for _, rules := range []Rules{c.rules, c.rules.Itemized().Compacted()} {
 			random, all, accepted := rand.New(rand.NewPCG(37, 1)), sha256.New(), 0
 			for seed := range 60 {
-				files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", oddTransactions(random)}, nil}
+				files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", converted(oddTransactions(random))}, nil}
 				if seed%2 == 0 {
-					files.Margin = File{"M.csv", oddTransactions(random)}
+					files.Margin = File{"M.csv", converted(oddTransactions(random))}
 				}
 				if l, err := files.Read(rules, "alice", banks); err == nil {
 					fmt.Fprintln(all, seed, l.Digest())

@@ -2,7 +2,6 @@ package tabular
 
 import (
 	"bufio"
-	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -12,7 +11,7 @@ import (
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/ianaindex"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
+	"golang.org/x/text/transform"
 )
 
 // CheckEncoding returns an error unless name is empty or the WHATWG or IANA name of an encoding,
@@ -35,55 +34,26 @@ func lookupEncoding(name string) (encoding.Encoding, error) {
 	return nil, fmt.Errorf("unknown encoding %.40q: use a name such as utf-8, utf-16le or windows-1252", name)
 }
 
-// decode converts text to UTF-8. A byte order mark, or zero bytes typical of UTF-16, overrides the
-// named encoding. UTF-8 input is passed through without validation.
+// decode converts text from the named encoding to UTF-8, unless a byte order mark names another
+// one. UTF-8 is not validated here, since unused columns may hold any bytes; see [CheckText].
 func decode(text io.Reader, name string) (io.Reader, error) {
 	e, err := lookupEncoding(name)
 	if err != nil {
 		return nil, err
 	}
-	buffered := bufio.NewReader(text)
-	start, err := buffered.Peek(512)
-	if err != nil && err != io.EOF {
-		return nil, err
+	if e == unicode.UTF8 { // its decoder would hide invalid bytes by replacing them
+		e = encoding.Nop
 	}
-	// Count zero bytes at even and odd offsets. In ASCII text encoded as UTF-16, every other byte
-	// is zero.
-	var zeros [2]int
-	for i, c := range start {
-		if c == 0 {
-			zeros[i%2]++
-		}
-	}
-	has := func(mark string) bool { return bytes.HasPrefix(start, []byte(mark)) }
-	switch {
-	case has("\ufeff"):
-		e = unicode.UTF8
-	case has("\xff\xfe\x00\x00"), has("\x00\x00\xfe\xff"):
-		e = utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)
-	case has("\xff\xfe"), zeros[1] > 4*zeros[0]+len(start)/8:
-		e = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
-	case has("\xfe\xff"), zeros[0] > 4*zeros[1]+len(start)/8:
-		e = unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
-	}
-	if e == unicode.UTF8 {
-		return buffered, nil
-	}
-	return e.NewDecoder().Reader(buffered), nil
+	buffered := bufio.NewReaderSize(text, 1<<16) // a transform.Reader reads only 4 KB at a time
+	return transform.NewReader(buffered, unicode.BOMOverride(e.NewDecoder())), nil
 }
 
-// isWestern reports whether text, which was decoded as Windows-1252, looks like a Western European
-// language. Non-Latin scripts decoded that way come out as long runs of accented letters.
-func isWestern(text string) bool {
-	run := 0
-	for _, c := range text {
-		run++
-		if c < utf8.RuneSelf {
-			run = 0
-		}
-		if run > 3 {
-			return false
+// CheckText returns [ErrEncoding] if a cell is invalid UTF-8, or has a NUL, which suggests UTF-16.
+func CheckText(cells ...string) error {
+	for _, cell := range cells {
+		if !utf8.ValidString(cell) || strings.Contains(cell, "\x00") {
+			return ErrEncoding
 		}
 	}
-	return !strings.ContainsRune(text, utf8.RuneError)
+	return nil
 }

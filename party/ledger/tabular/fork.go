@@ -42,7 +42,7 @@ func (r *Reader) Fork() *Fork {
 	f.ended = true
 	f.formatChanged = false
 	f.columns = slices.Clone(r.columns)
-	f.text = &scanner{delimiter: r.text.delimiter, width: r.text.width, sawUTF8: r.text.sawUTF8, notes: &f.notes}
+	f.text = &scanner{delimiter: r.text.delimiter, width: r.text.width, notes: &f.notes}
 	f.text.escapes = r.text.escapes
 	f.text.ahead, f.text.err = []string{""}, io.EOF
 	return f
@@ -56,7 +56,6 @@ func (f *Fork) Parse(line string) bool {
 		f.formatChanged = false
 	}
 	f.notes = nil
-	f.text.sawUTF8 = f.parent.text.sawUTF8
 	f.text.wasted = 0
 	if f.width == 0 || len(line) > MaxRow || strings.TrimLeft(line, f.text.delimiter) == "" {
 		return false
@@ -70,9 +69,6 @@ func (f *Fork) Parse(line string) bool {
 		f.accept(record) == nil && f.notes == nil
 }
 
-// Neutral reports whether the inferred encoding and number formats are unchanged after parsing the
-// current row and any calls to Number. If they have changed, the parent Reader must read the line
-// itself.
-func (f *Fork) Neutral() bool {
-	return f.text.sawUTF8 == f.parent.text.sawUTF8 && !f.formatChanged
-}
+// Neutral reports whether the inferred number formats are unchanged after parsing the current row
+// and any calls to Number. If they have changed, the parent Reader must read the line itself.
+func (f *Fork) Neutral() bool { return !f.formatChanged }

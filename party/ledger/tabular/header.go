@@ -87,7 +87,7 @@ func LooksLikeData(row []string) bool {
 func (r *Reader) readHeader(sample []Record) error {
 	at := findHeader(sample, r.options)
 	if at < 0 {
-		at = guessHeader(sample, r.options.NoHeader, r.text == nil)
+		at = guessHeader(sample, r.options, r.text == nil)
 	} else if line := dataAbove(sample, at); line > 0 {
 		return fmt.Errorf("%s:%d: this looks like data, but the header is on line %d: move the header to the top",
 			r.Name, line, sample[at].Line)
@@ -152,14 +152,15 @@ func dataAbove(sample []Record, header int) int {
 
 // guessHeader returns the index of the table's likely first row, skipping titles, which are
 // narrower than the table or mostly empty. If ragged is set, records may omit trailing empty cells.
-func guessHeader(sample []Record, noHeader, ragged bool) int {
+func guessHeader(sample []Record, o Options, ragged bool) int {
 	width, _ := commonWidth(sample)
 	for i, r := range sample {
 		n := countFilled(r.Cells)
 		wide := ragged || len(r.Cells) >= width-1
 		mostlyFilled := 2*n > width
 		candidate := wide && n >= min(2, width)
-		if candidate && (mostlyFilled || (n > 2 && (noHeader || LooksLikeData(r.Cells)))) {
+		isFullEnough := mostlyFilled || (n > 2 && (o.NoHeader || LooksLikeData(r.Cells)))
+		if (candidate && isFullEnough) || (o.IsNoTitle != nil && o.IsNoTitle(r.Cells)) {
 			return i
 		}
 	}

@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// Peek returns the data rows among the next records, without consuming them, and reports whether
-// the table may have more. It looks at up to limit records, and at most about 4 MB. The rows are
-// not validated, so their widths may differ. The caller must not modify them.
-func (r *Reader) Peek(limit int) (rows [][]string, more bool) {
+// Peek returns the data rows among the next records, without consuming them. It looks at up to
+// limit records, and at most about 4 MB. The rows are not validated, so their widths may differ.
+// The caller must not modify them.
+func (r *Reader) Peek(limit int) (rows [][]string) {
 	r.readAhead(limit)
 	for _, record := range r.ahead {
 		if record.err == nil && r.skipReason(record.Cells) == "" {
 			rows = append(rows, record.Cells)
 		}
 	}
-	return rows, !r.ended
+	return rows
 }
 
 // take returns the next record, draining the read-ahead buffer first.

@@ -46,8 +46,8 @@ type Options struct {
 	// Delimiter separates fields. If 0, it is taken from a "sep=" line or detected among comma,
 	// semicolon, tab, bar, tilde and U+0001.
 	Delimiter rune
-	// Encoding names the character encoding; see [CheckEncoding]. If it is empty, the Reader
-	// detects UTF-8, UTF-16, UTF-32 or, with a warning, Windows-1252.
+	// Encoding names the character encoding; see [CheckEncoding]. The default is UTF-8. A byte
+	// order mark of UTF-8 or UTF-16 overrides it.
 	Encoding string
 	// Decimal is the decimal mark, '.' or ','. If 0, [Reader.Number] infers it.
 	Decimal rune
@@ -61,6 +61,8 @@ type Options struct {
 	NoHeader bool
 	// Headerless, if set, reports whether the row chosen as the header is actually data.
 	Headerless func(row []string) bool
+	// IsNoTitle, if set, keeps a short row from being skipped as a title if IsHeader accepts no row.
+	IsNoTitle func(row []string) bool
 
 	// MixedCurrencies allows different currency signs in one column. The caller must then check
 	// each amount with [Number.In].
@@ -97,7 +99,7 @@ type Record struct {
 
 	sawEscape bool  // the record may contain a backslash escape
 	stray     []int // indexes of cells with a quote that violates CSV syntax
-	nonUTF8   []int // indexes of cells that were not valid UTF-8
+	notText   []int // indexes of cells that fail [CheckText]
 	err       error // why the row is malformed
 }
 
@@ -149,6 +151,8 @@ type Reader struct {
 	// MinWidth, if positive, allows short rows with at least this many fields. Missing fields are
 	// empty.
 	MinWidth int
+	// ChecksCutOff says that the caller checks [Reader.FillsWorksheet], so Notes does not warn of it.
+	ChecksCutOff bool
 
 	options Options
 	source  func() (Record, error)
@@ -217,7 +221,7 @@ func FromRecords(name string, next func() (Record, error), o Options) (*Reader, 
 }
 
 // Use declares which fields the caller reads; negative indexes are ignored. In other fields, a
-// stray quote, an unknown encoding or a [Fault] is tolerated. By default, all fields are used.
+// stray quote, invalid text or a [Fault] is tolerated. By default, all fields are used.
 func (r *Reader) Use(fields ...int) {
 	for i := range r.unused {
 		r.unused[i] = !slices.Contains(fields, i)
@@ -301,13 +305,8 @@ func (r *Reader) accept(record Record) error {
 			return fmt.Errorf("column %.40q: %w", r.Header[fault.Field], fault.Err)
 		}
 	}
-	for _, field := range record.nonUTF8 {
-		if r.Uses(field) {
-			if r.options.Encoding != "" || r.text.sawUTF8 || !isWestern(cells[field]) {
-				return ErrEncoding
-			}
-			r.notes.add(noteWindows, record.Line)
-		}
+	if at := slices.IndexFunc(record.notText, r.Uses); at >= 0 {
+		return fmt.Errorf("column %.40q: %w", r.Header[record.notText[at]], ErrEncoding)
 	}
 	if r.text != nil {
 		if err := r.checkWidth(record); err != nil {

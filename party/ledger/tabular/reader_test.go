@@ -98,9 +98,11 @@ func TestFormsGiveTheSameRows(t *testing.T) {
 		"wide prose":         {text: edit("X", "\"for\nbread, milk, tea, eggs\""), note: noteMultiline},
 		"text formula":       {text: edit("a1", `="a1"`)},
 		"UTF-16 with BOM":    {text: encode(unicode.UTF16(unicode.BigEndian, unicode.UseBOM), clean)},
-		"UTF-16LE":           {text: encode(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), clean)},
-		"UTF-16BE":           {text: encode(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), clean)},
-		"Windows-1252":       {text: encode(charmap.Windows1252, clean), note: noteWindows},
+		"UTF-16LE":           {text: encode(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), clean)},
+		"given UTF-16":       {text: encode(unmarkedUTF16, clean), options: Options{Encoding: "utf-16le"}},
+		"mark overrides":     {text: "\ufeff" + clean, options: Options{Encoding: "windows-1252"}},
+		"unused NUL":         {text: edit("Y", "a\x00b")},
+		"unused header":      {text: edit("amount,", "amount,\xfc")},
 		"given code page":    {text: encode(charmap.CodePage850, clean), options: Options{Encoding: "cp850"}},
 		"unused Cyrillic":    {text: edit("Y", "\xcf\xeb\xe0\xf2\xe0")},
 	} {
@@ -114,6 +116,27 @@ func TestFormsGiveTheSameRows(t *testing.T) {
 		if !countMatches || (c.note != "" && !strings.HasSuffix(notes[0], c.note)) {
 			t.Errorf("%s: notes %q", name, notes)
 		}
+	}
+}
+
+var unmarkedUTF16 = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+
+// No encoding is guessed: a used cell must be valid in UTF-8, or in the encoding that is named.
+func TestInvalidTextInUsedColumns(t *testing.T) {
+	for name, text := range map[string]string{
+		"Windows-1252":    encode(charmap.Windows1252, clean),
+		"after a mark":    "\ufeff" + encode(charmap.Windows1252, clean),
+		"unmarked UTF-16": encode(unmarkedUTF16, clean),
+		"appended UTF-16": clean + encode(unmarkedUTF16, "a7,a8,8,W\r\n"),
+		"inner NUL":       edit("a3", "a\x003"),
+	} {
+		if got, _, err := payments(strings.NewReader(text), Options{}); !errors.Is(err, ErrEncoding) {
+			t.Errorf("%s: %s, %v", name, got, err)
+		}
+	}
+	got, _, err := payments(strings.NewReader(clean), Options{Encoding: "windows-1252"})
+	if err != nil || !strings.HasPrefix(got, "a1>Ã©2:5") {
+		t.Errorf("a named encoding is not obeyed: %s, %v", got, err)
 	}
 }
 

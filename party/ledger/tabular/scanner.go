@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"golang.org/x/text/encoding/charmap"
 )
 
 var errBlank = errors.New("over 8 MB of consecutive rows are empty: remove them")
@@ -24,10 +22,9 @@ type scanner struct {
 	delimiter string
 	width     int // number of header fields; 0 until the header is read
 	cells     []string
-	sawUTF8   bool // some non-ASCII text was valid UTF-8
-	wasted    int  // bytes scanned in failed searches for a record's end; reduced after each row
-	breaks    int  // number of line breaks seen inside records
-	lastRow   int  // row number that a spreadsheet would show for the latest record
+	wasted    int // bytes scanned in failed searches for a record's end; reduced after each row
+	breaks    int // number of line breaks seen inside records
+	lastRow   int // row number that a spreadsheet would show for the latest record
 	notes     *notes
 }
 
@@ -82,7 +79,6 @@ func (s *scanner) detect(o Options) rune {
 func (s *scanner) sample() []Record {
 	defer func(n *notes) {
 		s.notes = n
-		s.sawUTF8 = false
 		s.wasted = 0
 	}(s.notes)
 	s.notes = new(notes)
@@ -134,8 +130,8 @@ func (s *scanner) next() (Record, error) {
 	return Record{Line: s.consumed}, errBlank
 }
 
-// record parses the record starting at s.peek(at), and decodes and trims its cells. It also returns
-// the number of lines that the record spans.
+// record parses the record starting at s.peek(at), and trims its cells. It also returns the
+// number of lines that the record spans.
 func (s *scanner) record(at int) (Record, int) {
 	r, n := s.parse(at)
 	if r.sawEscape && len(s.possible) > 1 {
@@ -149,7 +145,7 @@ func (s *scanner) record(at int) (Record, int) {
 		return Record{Line: r.Line, err: errWide}, n
 	}
 	line, _ := s.peek(at)
-	s.clean(&r, n == 1 && isASCII(line))
+	r.clean(n == 1 && isPlain(line))
 	return r, n
 }
 
@@ -175,22 +171,24 @@ func (s *scanner) parse(at int) (Record, int) {
 	return r, n
 }
 
-// clean decodes and trims the cells of a record.
-func (s *scanner) clean(r *Record, ascii bool) {
+// clean trims and unescapes the cells of r, and records those that are not text. If plain is set,
+// all cells satisfy isPlain.
+func (r *Record) clean(plain bool) {
 	for i, cell := range r.Cells {
 		// Skip ASCII cells that need no trimming or unescaping.
-		if cell == "" || (cell[0] > '\'' && cell[len(cell)-1] > '"' && (ascii || isASCII(cell))) {
+		if cell == "" || (cell[0] > '\'' && cell[len(cell)-1] > '"' && (plain || isPlain(cell))) {
 			continue
 		}
-		if !utf8.ValidString(cell) {
-			cell, _ = charmap.Windows1252.NewDecoder().String(cell) // every byte decodes
-			r.nonUTF8 = append(r.nonUTF8, i)
-		} else if !isASCII(cell) {
-			s.sawUTF8 = true
+		cell = trim(cell)
+		if CheckText(cell) != nil {
+			r.notText = append(r.notText, i)
 		}
-		r.Cells[i] = Unescape(trim(cell))
+		r.Cells[i] = Unescape(cell)
 	}
 }
+
+// isPlain reports whether text is ASCII without a NUL.
+func isPlain(text string) bool { return isASCII(text) && strings.IndexByte(text, 0) < 0 }
 
 // repair reparses r when its first line, s.peek(at), has stray quotes or ends in an escaped line
 // break. It first tries to read a multi-line record. Failing that, it rereads the line, allowing

@@ -18,7 +18,6 @@ const (
 	noteStray     = "a stray quote in an unused column was read as text"
 	noteEscapes   = "this is the first row that needs backslashes to be read as escapes"
 	noteMultiline = "a quoted field spans lines that are as wide as rows, and was read as one value"
-	noteWindows   = "not UTF-8, read as Windows-1252"
 	noteTrailing  = "rows have more delimiters than the header, and the empty fields at their end were ignored"
 	notePoint     = "a point before three digits was read as a decimal point, not a thousands separator"
 )
@@ -70,7 +69,7 @@ func (r *Reader) Notes() warning.List {
 		}
 		list = append(list, warning.In(warning.Data, r.Name, "%s: %s", lines, n.text))
 	}
-	if r.FillsWorksheet() {
+	if r.FillsWorksheet() && !r.ChecksCutOff {
 		list = append(list, warning.In(warning.Data, r.Name, "the table ends exactly at the last row of an Excel "+
 			"worksheet, so later rows were probably cut off: export it again without a spreadsheet"))
 	}

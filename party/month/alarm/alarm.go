@@ -21,6 +21,7 @@ const (
 	Fall                 // the number of accounts labelled as reported fell sharply
 	Mangled              // there is no model, and a spreadsheet appears to have changed the ids of reports
 	Key                  // an attempt has abandoned its key
+	Doubt                // another finding in the export, which "riskprop prepare" would refuse
 )
 
 // Alarm describes one anomaly. Alarms can be compared with ==.
@@ -31,8 +32,8 @@ type Alarm struct {
 	// Now is the number of lost reports.
 	Before, Now string
 
-	Figure string // what a Change has measured, such as "days covered"
-	Cause  string // the likely cause of a Change
+	Figure string // what a Change has measured, such as "days covered", or a Doubt's name under "dismiss"
+	Cause  string // the likely cause of a Change, or the description of a Doubt
 	Abort  Abort  // how the attempt of a Key alarm ended
 
 	reason string // the abort's reason, quoted; empty if release 0.7.0 stored the alarm
@@ -88,7 +89,7 @@ func (l List) OfKind(kinds ...Kind) (found List) {
 }
 
 // OfExport returns the alarms that converting the export has raised.
-func (l List) OfExport() List { return l.OfKind(Unknown, Change, Doubling) }
+func (l List) OfExport() List { return l.OfKind(Unknown, Change, Doubling, Doubt) }
 
 // Texts returns the text of each alarm.
 func (l List) Texts() (texts []string) {

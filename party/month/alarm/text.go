@@ -14,7 +14,8 @@ const (
 	changeText   = "%s: %s, against %s last month; likely cause: %s"
 	doublingText = "a quarter or more of the rows repeat earlier ones, and two files have the same payments; " +
 		"likely cause: a corrected file lies beside the one that it replaces"
-	fallText = "the reported accounts in the labels fell from %s to %s: " +
+	doubtText = "%s; if the export is right, add dismiss: [%s] to the mapping"
+	fallText  = "the reported accounts in the labels fell from %s to %s: " +
 		"lines are missing, or the word for a report has changed"
 	mangledText = "the labels train no model: a spreadsheet seems to have dropped leading zeros or rounded the id " +
 		"in %s of the reports. Restore the ids as text"
@@ -33,6 +34,8 @@ func (a Alarm) String() string {
 		return fmt.Sprintf(changeText, a.Figure, a.Now, a.Before, a.Cause)
 	case Doubling:
 		return doublingText
+	case Doubt:
+		return fmt.Sprintf(doubtText, a.Cause, a.Figure)
 	case Fall:
 		return fmt.Sprintf(fallText, a.Before, a.Now)
 	case Mangled:
@@ -80,6 +83,9 @@ func parse(text string) Alarm {
 	if f := scanChange(text); f != nil {
 		return Alarm{Kind: Change, Figure: f[0], Now: f[1], Before: f[2], Cause: f[3]}
 	}
+	if f := scanDoubt(text); f != nil {
+		return Alarm{Kind: Doubt, Cause: f[0], Figure: f[1]}
+	}
 	if f := scanFall(text); f != nil {
 		return Alarm{Kind: Fall, Before: f[0], Now: f[1]}
 	}
@@ -95,6 +101,7 @@ func parse(text string) Alarm {
 var (
 	scanAbort   = scanner(abortText)
 	scanChange  = scanner(changeText)
+	scanDoubt   = scanner(doubtText)
 	scanFall    = scanner(fallText)
 	scanMangled = scanner(mangledText)
 )

@@ -8,7 +8,9 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/ledger/tabular"
 	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 )
@@ -27,6 +29,7 @@ func (Child) Run(ctx context.Context) error {
 		}
 		if err != nil {
 			reply.Error = err.Error()
+			reply.NotText = errors.Is(err, tabular.ErrEncoding)
 		}
 		return reply
 	})
@@ -38,7 +41,7 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 		return reply, errors.New("the request is missing export, mapping or out")
 	}
 	o := Options{Map: r.Mapping, Invitation: r.Invitation, Month: r.Month, Banks: 1, Days: true,
-		Previous: flags.Folder(r.Previous), Out: flags.Folder(r.Out)}
+		Previous: flags.Folder(r.Previous), Out: flags.Folder(r.Out), keepDoubtful: true}
 	if err := o.Bank.UnmarshalText([]byte(r.Bank)); err != nil {
 		return reply, err
 	}
@@ -56,8 +59,14 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Value)
 	}
-	if result.ExportedTwice {
-		reply.Alarms = append(reply.Alarms, alarm.Alarm{Kind: alarm.Doubling})
+	for _, d := range result.Doubts {
+		a := alarm.Alarm{Kind: alarm.Doubt, Figure: d.Kind, Cause: d.Summary}
+		if d.Kind == config.OverlappingFiles && result.ExportedTwice {
+			a = alarm.Alarm{Kind: alarm.Doubling}
+		}
+		if !reply.Alarms.Contains(a) {
+			reply.Alarms = append(reply.Alarms, a)
+		}
 	}
 	totals.Alarms = nil // already in the reply; keep report from repeating them as warnings
 	return reply, o.report(u, result, nil)

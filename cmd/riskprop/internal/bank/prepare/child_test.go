@@ -9,8 +9,11 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/month/alarm"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 // payments returns 100 CSV rows with distinct accounts. With too few accounts, no alarm is raised.
@@ -63,7 +66,7 @@ func TestPrepareInChildProcess(t *testing.T) {
 		t.Errorf("amounts in cents: %+v", r)
 	}
 	r = prepare("2026-12", "", payments("2026-12", 5)+payments("2026-12", 5))
-	if r.Error != "" || r.Alarms != nil {
+	if r.Error != "" || len(r.Alarms) != 1 || r.Alarms[0].Figure != config.IdenticalRows {
 		t.Errorf("a first month with equal payments in one file: %+v", r)
 	}
 	progress = []int{35, 70, 100}
@@ -71,5 +74,58 @@ func TestPrepareInChildProcess(t *testing.T) {
 	r = prepare("2027-01", "", payments("2027-01", 5)+"2027-01-02,a,alice,b,bob,5\n")
 	if r.Error != "" || len(r.Alarms) != 1 {
 		t.Errorf("a first month with a corrected file beside the old one: %+v", r)
+	}
+}
+
+// Where prepare refuses an export, the child writes the folder and raises an alarm. Alarms and
+// caveats leave the bank's data folder, so only the warnings may name accounts.
+func TestDoubtsBecomeAlarms(t *testing.T) {
+	long.NoRace(t)
+	const mapping = "version: 1\ntime: {layout: YYYY-MM-DD, period: month}\ntransactions: {source: from, " +
+		"source_bank: fb, destination: to, destination_bank: tb, amount: amount, time: date, kind: kind}\n"
+	const table = `date,from,fb,to,tb,amount,kind,status,TxSts,op
+2026-10-01,SECRET1,alice,SECRET2,bob,1,sct,booked,ACSC,I
+2026-10-02,SECRET1,alice,SECRET**37,bob,2,SECRET storno,rejected,SECRET,D
+2026-10-03,SECRET1,alice,SECRET2,bob,4,sct,SECRET reversed,ACSC,I
+`
+	doubts := []string{
+		"change-feeds", config.UnbookedRows, config.ReversedRows, config.ReversalKinds, config.MixedStatuses,
+		config.MaskedIDs,
+	}
+	for _, dismissed := range []int{0, 1, len(doubts)} {
+		dir := t.TempDir()
+		text := mapping
+		if dismissed > 0 {
+			text += "dismiss: [" + strings.Join(doubts[:dismissed], ", ") + "]"
+		}
+		clitest.Check(t, os.WriteFile(filepath.Join(dir, "map.yaml"), []byte(text), 0o600))
+		clitest.Check(t, os.WriteFile(filepath.Join(dir, "p.csv"), []byte(table), 0o600))
+		reply, err := export.Prepare(t.Context(), "", export.Request{
+			Bank: "bob", Month: "2026-10", Export: filepath.Join(dir, "p.csv"), Mapping: filepath.Join(dir, "map.yaml"),
+			Invitation: "../../../testdata/releases/v0.3.0/invited/operator/invitation.txt",
+			Out:        filepath.Join(dir, "out"),
+		})
+		clitest.Check(t, err)
+		if reply.Error != "" || reply.Kept != 3 {
+			t.Fatalf("%+v", reply)
+		}
+		totals := store.ReadTotals(filepath.Join(dir, "out/bob"))
+		var alarms, caveats []string
+		for _, a := range reply.Alarms.OfKind(alarm.Doubt) {
+			alarms = append(alarms, a.Figure)
+		}
+		for _, c := range totals.Caveats {
+			caveats = append(caveats, c.Kind)
+		}
+		want := doubts[dismissed:]
+		if len(reply.Alarms) != len(want) || !slices.Equal(alarms, want) || !slices.Equal(caveats, want) {
+			t.Errorf("alarms %q and caveats %q, want %q", reply.Alarms.Texts(), caveats, want)
+		}
+		if text := fmt.Sprint(reply.Alarms.Texts(), totals.Caveats); strings.Contains(text, "SECRET") {
+			t.Errorf("a value of the table is quoted in %s", text)
+		}
+		if warnings := fmt.Sprint(reply.Warnings.Texts()); len(want) > 0 && !strings.Contains(warnings, "SECRET**37") {
+			t.Errorf("no warning names the masked id: %s", warnings)
+		}
 	}
 }

@@ -23,7 +23,8 @@ const exampleBank = "mybank"
 
 // nextCommand returns the command line to suggest for converting o.Files with the draft mapping.
 func (o Options) nextCommand(draft string) string {
-	next := Options{Map: "mapping.yaml", Bank: o.Bank, Scores: o.Scores, Learn: o.Learn, Files: o.Files}
+	next := Options{Map: "mapping.yaml", Bank: o.Bank, Scores: o.Scores, ScoreColumn: o.ScoreColumn, Learn: o.Learn,
+		Files: o.Files}
 	if hasStatements(draft) {
 		next.Bank = cmp.Or(o.Bank, exampleBank)
 	}
@@ -47,6 +48,9 @@ func (o Options) commandLine(out string) string {
 	}
 	for _, path := range o.Scores {
 		words = append(words, "--scores", human.ShellWord(path))
+	}
+	if o.ScoreColumn != "" {
+		words = append(words, "--score-column", human.ShellWord(o.ScoreColumn))
 	}
 	if o.Learn {
 		words = append(words, "--learn")
@@ -95,8 +99,9 @@ func hasStatements(draft string) bool {
 // suggests the next command.
 func reportNext(u *ui.UI, dir string, r *convert.Result, pooled bool) {
 	if r.Dealt {
-		u.Say("The mapping names no banks, so the accounts were divided among made-up ones. To use the real banks, " +
-			"map the bank columns, or list their IBAN bank codes under banks.")
+		u.Say("The mapping names no banks, so the accounts were divided among made-up ones. To use the real banks, "+
+			"map the bank columns, or list their IBAN bank codes under banks. If only a table of accounts has them, %s.",
+			config.JoinBanks)
 	}
 	if pooled && r.Banks > len(r.Folders) {
 		u.Say("Only %d of %d banks got a folder (see --banks), and payments among the others are unused.",

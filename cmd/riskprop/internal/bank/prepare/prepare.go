@@ -29,10 +29,12 @@ type Options struct {
 	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Built-in mapping for a known data set: ${presets}. reference is the format of TNO's library."`
 	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Mapping that describes your own tables, instead of --from."`
 	Suggest     bool         `xor:"map,out,json" required:"" help:"Print a draft mapping for the tables, and write nothing."`
+	Encoding    string       `placeholder:"NAME" help:"With --suggest: the encoding of tables that are not UTF-8, such as windows-1252. The draft records it."`
 	Out         flags.Folder `xor:"out" required:"" placeholder:"DIR" help:"Output folder. Each bank gets a new subfolder."`
 	Bank        config.Name  `placeholder:"NAME" help:"Bank that the files belong to. Omit it for a pooled file of several banks."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. The largest are chosen; if the data name no banks, accounts are split among this many."`
 	Scores      []string     `placeholder:"FILE" sep:"none" help:"Where the risk starts: a table of accounts with a score from 0 to 1, or a list of suspects' ids."`
+	ScoreColumn string       `placeholder:"NAME" help:"The column of --scores that marks the suspects or has the scores, or none if every listed account is a suspect."`
 	Learn       bool         `help:"With a list of suspects in --scores: train each bank's model on its suspects, and give the other accounts the model's scores."`
 	Days        bool         `help:"Aggregate payments by day instead of by period. Adds the columns day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`
@@ -44,6 +46,8 @@ type Options struct {
 	ui.Format
 
 	Serial bool `kong:"-"` // disables parallel parsing, so that tests can compare both modes
+
+	keepDoubtful bool // see [convert.Job]; set for monthly, which raises alarms instead
 }
 
 // Run converts the input tables into one data folder per bank or, with --suggest, prints a draft
@@ -55,12 +59,21 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if o.Learn && cmp.Or(o.Scores...) == "" {
 		return errors.New("--learn needs suspects to train on: list their ids in a file, and add --scores FILE")
 	}
+	if o.ScoreColumn != "" && cmp.Or(o.Scores...) == "" {
+		return errors.New("--score-column needs a list: add --scores FILE")
+	}
+	if o.Encoding != "" && !o.Suggest {
+		return errors.New("--encoding is only for --suggest: set encoding in the mapping instead")
+	}
+	if err := tabular.CheckEncoding(o.Encoding); err != nil {
+		return err
+	}
 	files, err := tables.Files(o.Files)
 	if err != nil {
 		return err
 	}
 	if o.Suggest {
-		draft, err := sniff.SuggestMapping(files, string(o.Bank))
+		draft, err := sniff.SuggestMapping(files, string(o.Bank), o.Encoding)
 		if err != nil {
 			return err
 		}
@@ -127,10 +140,11 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string, stage st
 		return nil, fmt.Errorf("--banks must be between 1 and %d, got %d", schema.MaxMembers, o.Banks)
 	}
 	job := convert.Job{
-		Files: files, Scores: cmp.Or(o.Scores...), Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
+		Files: files, Scores: cmp.Or(o.Scores...), ScoreColumn: o.ScoreColumn,
+		Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
 		Bank: string(o.Bank), Banks: o.Banks, Out: string(o.Out), Stage: stage, Previous: string(o.Previous),
 		Days: o.Days, Serial: o.Serial, ControlRows: o.ControlRows.value, ControlSum: o.ControlSum.value,
-		Log: u, Progress: show,
+		KeepDoubtful: o.keepDoubtful, Log: u, Progress: show,
 	}
 	if o.Learn { // the conversion needs more memory than training, but only a quarter of the time
 		job.GCPercent = 30

@@ -185,17 +185,18 @@ func reportFolders(u *ui.UI, folders []convert.Folder) {
 	u.Table(table)
 }
 
-// reportProblems returns an error summarizing p. If there are several problems, it also prints the
-// ones listed in p.First.
+// reportProblems returns an error that summarizes and wraps p. If there are several problems, it
+// also prints the ones listed in p.First.
 func reportProblems(u *ui.UI, p *ledger.Problems) error {
 	if p.Count == 1 {
-		return fmt.Errorf("%v; nothing was written", p.First[0])
+		return fmt.Errorf("%w; nothing was written", p.First[0])
 	}
 	for _, problem := range p.First {
 		u.Detail("%v", problem)
 	}
-	if p.Count == len(p.First) {
-		return fmt.Errorf("found %d problems; nothing was written", p.Count)
+	shown := ""
+	if p.Count > len(p.First) {
+		shown = fmt.Sprintf(" (the first %d are shown above)", len(p.First))
 	}
-	return fmt.Errorf("found %d problems (the first %d are shown above); nothing was written", p.Count, len(p.First))
+	return fmt.Errorf("%.0wfound %d problems%s; nothing was written", p, p.Count, shown)
 }

@@ -88,8 +88,12 @@ func (r *accountReader) checkBank(k key) {
 	}
 }
 
-// checkID records a finding if id looks like a dummy value or a number mangled by formatting.
+// checkID records a finding if id looks masked, like a dummy value, or like a number mangled by
+// formatting.
 func (r *accountReader) checkID(id string) {
+	if cell.IsMasked(id) && !r.row.abortFork() {
+		r.findings.masked[strings.Clone(id)] = r.row.place() + " (" + ledger.Quote(id) + ")"
+	}
 	if cell.IsGroupedNumber(id) {
 		r.findings.groupedIDs.addValue(r.row, id)
 	}

@@ -26,6 +26,10 @@ type amountReader struct {
 	written  total                        // current row's amounts as exported, for the control sum
 }
 
+// scaleAmounts is the remedy for amounts that are too small for [money].
+const scaleAmounts = "amounts keep four decimals, so give their currency a large rate, the same at all banks; " +
+	"for amounts without a currency, add currency: XXX and rates: {XXX: 1000000}"
+
 // read returns the absolute value of the amount in column, in the output currency, and reports
 // whether the amount is negative.
 func (r *amountReader) read(column int) (m money, negative bool) {
@@ -41,6 +45,9 @@ func (r *amountReader) read(column int) (m money, negative bool) {
 		m, err = toMoney(number, rate)
 		if r.mapping.Base != "" && rate != config.OneRate {
 			m = m.inCents()
+		}
+		if m == 0 && !number.IsZero() && !r.row.IsList {
+			r.findings.roundedAway.addValue(r.row, r.row.text(column))
 		}
 	}
 	if err != nil {
@@ -161,8 +168,8 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 
 var pathWord = regexp.MustCompile(`[\pL\d]+`)
 
-// checkPathCurrency records a warning if a path such as payments_USD.csv suggests a currency other
-// than the output's. This is not an error, since the amounts may already be converted.
+// checkPathCurrency records a finding if a path such as payments_USD.csv suggests a currency other
+// than the output's. The finding may be false, since the amounts may already be converted.
 func (r *amountReader) checkPathCurrency() {
 	for _, code := range pathWord.FindAllString(strings.ToUpper(columns.LastElements(r.row.Name, 2)), -1) {
 		if !plainCode.MatchString(code) {

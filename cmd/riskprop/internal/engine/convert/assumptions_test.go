@@ -28,7 +28,7 @@ func TestDraftShowsAssumptions(t *testing.T) {
 }
 
 // The suggested mapping skips rows that a boolean column marks as unbooked. A mapping that ignores
-// the column causes a warning.
+// the column is refused.
 func TestStatusFlags(t *testing.T) {
 	for _, c := range []struct{ column, unbooked, booked, id string }{
 		{"pending", "True", "False", "T1"}, {"IS_POSTED", "0", "1", "T1"}, {"Vorgemerkt", "X", "", "T1"},
@@ -43,8 +43,6 @@ func TestStatusFlags(t *testing.T) {
 			t.Errorf("%s: %s", c.column, o.stderr)
 		}
 		o = prepare(t, lines("version: 1 / transactions: {source: from, destination: to, amount: amount}"), table)
-		if !strings.Contains(o.stderr, `t1.csv:3 ("`+c.column) {
-			t.Errorf("%s is not named: %s", c.column, o.stderr)
-		}
+		o.wantDoubts(t, "unbooked-rows", `t1.csv:3 ("`+c.column)
 	}
 }

@@ -26,13 +26,14 @@ func unusualTable(seed uint64, flaws ...string) string {
 		}
 		account := func(code string) string {
 			return pick(fmt.Sprintf("NL01%s%010d", code, r.IntN(200)), "7", "nl01 aaaa 0000 0000 01", "007",
-				fmt.Sprintf("NL01BBBB%010d", i), "999999", "41.0", "41.1", "DE01100100100000000001", "Müller")
+				fmt.Sprintf("NL01BBBB%010d", i), "999999", "41.0", "41.1", "DE01100100100000000001", "Müller",
+				"**17", "Mu\u0308ller")
 		}
 		date := fmt.Sprintf("2026-10-%02d", 1+i*28/rows)
 		line := strings.Join([]string{
 			pick(fmt.Sprintf("T%d-%d", seed, i), "", "NULL"), account("AAAA"), pick("AAAANL2A", "a", ""),
 			pick(account("BBBB"), "7", "", "N/A"), pick("BBBBNL2A", "a", "", "c", "d"),
-			pick("12", "0", "-3", "-3", "2,50", "1.000", "1.234,5"), pick("EUR", "eur", "USD"),
+			pick("12", "0", "-3", "-3", "2,50", "1.000", "1.234,5", "0,00001"), pick("EUR", "eur", "USD"),
 			date + pick(" 22:00:00", " 23:00:00", "T22:00:00Z", "T00:30+02:00", " 22:00 XYZ"), pick("23:30", ""),
 			pick("sct", "", "atm", "storno", "fee"), pick("booked", "pending", "rejected"), pick("D", "C", "RD"),
 			pick("0", "no", "yes"), pick("rent", `"a;""b"""`, "\"two\nlines\"", `5" disk`, "caf\xe9"),
@@ -65,7 +66,7 @@ func TestConcurrentParsingMatchesSerial(t *testing.T) {
 	for name, c := range map[string]struct {
 		mapping string
 		flaws   []string
-		refused bool
+		refused bool // even if all doubts are dismissed
 	}{
 		"payments":  {mapping: parties + ", label: label} / negative: reversal"},
 		"ids":       {mapping: parties + ", id: id, time_of_day: at}" + filters},
@@ -77,32 +78,43 @@ func TestConcurrentParsingMatchesSerial(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
-			write(t, "map.yaml", lines(common+c.mapping))
 			if err := os.Mkdir("owner=7", 0o700); err != nil {
 				t.Fatal(err)
 			}
 			write(t, "owner=7/1.csv", unusualTable(1, c.flaws...))
 			write(t, "owner=7/2.csv", unusualTable(2, c.flaws...))
 			write(t, "owner=7/3.csv", withoutIrregularLines(unusualTable(3)))
-			run := func(serial bool) string {
+			run := func(serial bool) (outcome, string) {
 				defer os.RemoveAll("out")
 				o := runWith(t, Options{
 					Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Days: true, Files: []string{"owner=7"},
 					Serial: serial,
 				})
-				if (o.err != nil) != c.refused {
-					t.Fatalf("%v\n%s", o.err, o.stderr)
-				}
 				all := fmt.Sprintln(o.stdout, o.stderr, o.err)
 				files, _ := filepath.Glob("out/a/*")
 				for _, file := range files {
 					data, err := os.ReadFile(file)
 					all += fmt.Sprintln(file, string(data), err)
 				}
-				return all
+				return o, all
 			}
-			if got, want := run(false), run(true); got != want {
-				t.Errorf("with forks:\n%.5000s\nwithout:\n%.5000s", got, want)
+			compare := func(mapping string) outcome {
+				write(t, "map.yaml", mapping)
+				o, got := run(false)
+				if _, want := run(true); got != want {
+					t.Errorf("with forks:\n%.5000s\nwithout:\n%.5000s", got, want)
+				}
+				return o
+			}
+			mapping := lines(common + c.mapping)
+			doubts := compare(mapping).doubts()
+			for _, want := range []string{"unbooked-rows", "mixed-statuses", "masked-ids"} {
+				if !c.refused && !strings.Contains(doubts, want) {
+					t.Errorf("the doubts are %q, want %s among them", doubts, want)
+				}
+			}
+			if o := compare(mapping + dismiss(strings.Join(doubtKinds, ", "))); (o.err != nil) != c.refused {
+				t.Error(o.said())
 			}
 		})
 	}

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
@@ -15,6 +16,7 @@ type booker struct {
 	branches *branchTable
 	kinds    *kindTable
 	findings *findings
+	statuses []statusField
 	checker  duplicateChecker
 
 	needsScores bool // each account that receives money must have a score in a customer list
@@ -30,6 +32,12 @@ func (b *booker) book(r *parsedRow) {
 		b.checker.recordFiltered(r)
 		return
 	}
+	window := &b.journal.window
+	isReversal := p.flags&reverses != 0
+	movesMoney := p.amount != 0 && p.source != p.destination
+	affectsSums := movesMoney && (window.covers(p.day) || (isReversal && !window.before(p.day)))
+	// A repeated id may have another status than the row that is counted.
+	b.recordStatus(r, affectsSums && !isReversal && !r.paidOut && p.destination != 0)
 	if b.checker.isRepeat(r) {
 		b.journal.totals.addRow(outcomeRepeated, p.amount)
 		return
@@ -40,11 +48,13 @@ func (b *booker) book(r *parsedRow) {
 	if b.journal.countRow(b.row, p, r.paidOut) {
 		b.recordIncluded(p)
 	}
-	if p.amount == 0 || p.source == p.destination {
+	if !movesMoney {
 		b.journal.totals.addRow(outcomeUnused, p.amount)
 		return
 	}
-	b.checker.addToDay(r, b.journal.window.covers(p.day))
+	if affectsSums {
+		b.checker.addToDay(r)
+	}
 	// Add p even if it is outside the date range, since a reversal may match it.
 	b.journal.add(b.row, p)
 }
@@ -53,7 +63,7 @@ func (b *booker) book(r *parsedRow) {
 // scoring.
 func (b *booker) recordIncluded(p payment) {
 	if b.kinds.list[p.kind].suspect {
-		b.findings.unmarkedReversals.add(b.row)
+		b.findings.unmarkedReversals.addValue(b.row, b.kinds.list[p.kind].name)
 	}
 	if a := &b.accounts.list[p.destination]; b.needsScores && a.line == 0 {
 		a.line = uint32(b.row.Line)
@@ -62,6 +72,24 @@ func (b *booker) recordIncluded(p payment) {
 		k.withoutPayer++
 	} else if p.source == 0 && !k.cashIn && !strings.EqualFold(k.name, "cash") {
 		k.takenAsCash++
+	}
+}
+
+// recordStatus updates the findings about r's status. included says that such a row is scored.
+func (b *booker) recordStatus(r *parsedRow, included bool) {
+	if isReversal := r.flags&reverses != 0; included || isReversal {
+		for _, column := range b.statuses {
+			column.add(b.row, isReversal)
+		}
+	}
+	switch status := cmp.Or(r.unbooked, r.reversed); {
+	case status == 0:
+	case !included:
+		b.findings.uncounted.addValue(b.row, status.describe(b.row))
+	case r.unbooked != 0:
+		b.findings.unbooked.addValue(b.row, status.describe(b.row))
+	default:
+		b.findings.reversedStatus.addValue(b.row, status.describe(b.row))
 	}
 }
 

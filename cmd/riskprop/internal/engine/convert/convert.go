@@ -14,7 +14,7 @@
 //     table structures that a mapping cannot describe (shapes.go).
 //  4. After the last file, unknown banks are resolved, reversals are netted, and the banks that
 //     get a folder are chosen (network.go). A list of scores is then matched with their accounts
-//     (scores.go).
+//     (scores.go). Findings that make the sums wrong stop the conversion here (doubts.go).
 //  5. Each bank's figures are compared with last month's (figures.go, previous.go).
 //  6. The payments are summed by period (periods.go) and written (output.go).
 //  7. A [Result] summarizes the conversion, with warnings about suspect data (warnings.go).
@@ -47,6 +47,7 @@ package convert
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math/big"
 	"runtime/debug"
 
@@ -70,6 +71,14 @@ type Job struct {
 	Previous string // last month's output folder, for comparison; may be empty
 	Days     bool   // add up payments by day instead of by period
 	Serial   bool   // parse sequentially, as a reference for tests
+
+	// ScoreColumn is the column of Scores that has the scores or marks the suspects, or "none" if all
+	// its accounts are suspects. If it is empty, the header must settle the question.
+	ScoreColumn string
+
+	// KeepDoubtful turns a [Doubt] from a problem into a warning. The caller must then have a person
+	// review [Result.Doubts].
+	KeepDoubtful bool
 
 	GCPercent int // garbage collection target during the conversion; 0 means 50
 
@@ -105,7 +114,7 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 			return nil, err
 		}
 	}
-	n.reportShapes(job.Log)
+	n.duplicates.finish()
 	job.Progress("adding up", readingShare)
 	if problems.Count == 0 {
 		if err := n.journal.totals.check(job.ControlRows, job.ControlSum); err != nil {
@@ -117,6 +126,15 @@ func Run(ctx context.Context, job Job) (*Result, error) {
 	if n.scores != nil && problems.Count == 0 {
 		if err := n.readScores(ctx, job, banks, problems); err != nil {
 			return nil, err
+		}
+	}
+	n.findDoubts(banks)
+	for _, d := range n.doubts {
+		if text := d.text(job.Preset != ""); job.KeepDoubtful {
+			job.Log.Warn("%s", text)
+		} else { // not problems.Add, which shows only the first problems
+			problems.First = append(problems.First, errors.New(text))
+			problems.Count++
 		}
 	}
 	if problems.Count > 0 {

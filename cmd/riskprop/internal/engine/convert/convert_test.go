@@ -34,10 +34,21 @@ time: {layout: YYYY-MM-DD, period: 7d}
 // header is the CSV header that matches plainMap.
 const header = "from,from bank,to,to bank,amount,date\n"
 
+// allowRepeats is a line of a mapping for tests that fill a table with copies of one row.
+const allowRepeats = "dismiss: [identical-rows]\n"
+
 // outcome holds the output and error of a prepare invocation.
 type outcome struct {
 	stdout, stderr string // printed output, which does not include err
 	err            error
+}
+
+// said returns the warnings, the problems and the error.
+func (o outcome) said() string {
+	if o.err == nil {
+		return o.stderr
+	}
+	return o.stderr + o.err.Error()
 }
 
 // prepare converts tables using mapping, as bank a, in a new working directory.
@@ -137,7 +148,7 @@ func TestFormulas(t *testing.T) {
 // On a terminal, prepare shows progress while reading and writing a large file.
 func TestProgress(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write(t, "map.yaml", plainMap)
+	write(t, "map.yaml", plainMap+allowRepeats)
 	write(t, "t.csv", header+strings.Repeat("1,a,2,a,5,2026-10-01\n", 1<<15))
 	stdout := new(bytes.Buffer)
 	u := ui.New(stdout, io.Discard, nil)
@@ -300,7 +311,7 @@ func TestInvalidTableErrors(t *testing.T) {
 		header + row + "1,a,2,b,3,1026-10-01\n": "the payments span 52178 periods, from 1026-10-01 to 2026-10-01, but the limit is 10000: check the dates",
 		header + row + "1,a,2,b,,2026-10-01\n":  `t1.csv:3: column amount: a number is missing`,
 		header + row + "1,a,2,b,99999999999999999999,2026-10-01\n":                  `t1.csv:3: column amount: the amount must be at most 900 trillion`,
-		header + row + "1,a,\xf1\xf7\xb8\xf2,b,3,2026-10-01\n":                      "t1.csv:3: not valid UTF-8",
+		header + row + "1,a,\xf1\xf7\xb8\xf2,b,3,2026-10-01\n":                      `t1.csv:3: column "to": not valid`,
 		header + row + "1,a,2\a,b,3,2026-10-01\n":                                   "t1.csv:3: column to: the value must not contain control characters",
 		header + row + strings.Repeat("1", 101) + ",a,2,b,3,2026-10-01\n":           "t1.csv:3: column from: the value must have at most 100 characters",
 		header + row + "1,a,x\"y,b,3,2026-10-01\n":                                  "t1.csv:3: a quote within a field",
@@ -315,7 +326,7 @@ func TestInvalidTableErrors(t *testing.T) {
 		"\x28\xb5\x2f\xfd\xff\xff\xff":                                              "t1.csv: ",
 		"step,type,amount,nameOrig,oldbalanceOrg,newbalanceOrig,nameDest,isFraud\n": "which fits --from paysim",
 	} {
-		t.Run("", func(t *testing.T) { prepare(t, plainMap, table).wantProblem(t, want) })
+		t.Run("", func(t *testing.T) { prepare(t, plainMap+allowRepeats, table).wantProblem(t, want) })
 	}
 }
 
@@ -367,12 +378,12 @@ func TestManyProblems(t *testing.T) {
 	}
 }
 
-// Duplicate rows cause a warning but are still included in the sums.
+// A few duplicate rows cause a warning but are still included in the sums.
 func TestDuplicateRowsAreKept(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
-	o := prepare(t, plainMap, header+row+row+row)
+	o := prepare(t, plainMap, header+row+row+row+"1,a,2,b,10,2026-10-01\n1,a,2,b,20,2026-10-01\n")
 	o.wantSuccess(t)
-	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,9,0,\n")
+	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,39,0,\n")
 	if !strings.Contains(o.stderr, "rows identical to an earlier row in every column: 2, the first in t1.csv:3;") {
 		t.Errorf("%s", o.stderr)
 	}

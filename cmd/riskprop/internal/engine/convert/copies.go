@@ -11,7 +11,7 @@ import (
 // merges them or tells them apart.
 type copies struct {
 	files  map[uint64]string // first file in which each checksum of a fileDay was seen
-	rows   int               // rows in the date range, with or without an id
+	rows   int               // rows that can affect the sums, with or without an id
 	copied tally             // rows that an earlier file also has
 }
 
@@ -58,9 +58,7 @@ func (c *copies) addFile(name string, days []fileDay) {
 // exportedTwice reports whether at least a quarter of the rows count twice because two files list
 // them. A correction may change a row on most days, so once the files agree on one day, it also
 // counts identical rows.
-func (n *network) exportedTwice() bool {
-	d := n.duplicates
+func (d *duplicates) exportedTwice() bool {
 	copied := d.copies.copied.count
-	identical := d.repeats.acrossFiles * int(d.repeats.mask+1) // extrapolate from the sample to all rows
-	return copied > 0 && (4*copied >= d.copies.rows || 4*identical >= n.journal.totals.outcomes[outcomeRead].rows)
+	return copied > 0 && 4*max(copied, d.repeats.acrossFiles) >= d.copies.rows
 }

@@ -29,7 +29,7 @@ func TestCurrencyOfTheResult(t *testing.T) {
 				tables = append(tables, "f,t,"+strings.Replace(table, "=", "\n1,2,", 1)+"\n")
 			}
 			const mapping = "version: 1 / transactions: {source: f, destination: t, amount: column 3} / "
-			o := prepare(t, lines(mapping+c.mapping), tables...)
+			o := prepare(t, lines(mapping+c.mapping)+dismiss("overlapping-files"), tables...)
 			if c.sum == "" {
 				o.wantProblem(t, ".csv:2: column")
 				return

@@ -30,6 +30,8 @@ type cursor struct {
 	used   []int     // fields that are mapped or inspected for warnings
 	blanks cellCache // results of isMissingMark
 
+	isScoreList bool // the table is [Job.Scores]
+
 	// network.watch sets these fields in order to inspect columns beyond the mapped ones.
 	shapes *sniff.Detector
 	codes  [columns.FirstCondition][]sniff.CodeField // possible branch code fields for each account column
@@ -74,7 +76,10 @@ func (c *cursor) next(add func()) bool {
 	case io.EOF:
 		return false
 	default:
-		c.problems.Add(withRemedy(err))
+		if !c.isScoreList { // the mapping does not apply to it
+			err = withRemedy(err)
+		}
+		c.problems.Add(err)
 	}
 	return true
 }
@@ -85,7 +90,7 @@ func withRemedy(err error) error {
 	case errors.Is(err, tabular.ErrEmpty):
 		return fmt.Errorf("%w: expected a header line", err)
 	case errors.Is(err, tabular.ErrEncoding):
-		return fmt.Errorf("%w, or set its encoding in the mapping, such as encoding: windows-1250", err)
+		return fmt.Errorf("%w, or name its encoding in the mapping, such as encoding: windows-1252", err)
 	case errors.Is(err, tabular.ErrAmbiguous):
 		return fmt.Errorf(`%w, or set decimal: "," or "." in the mapping`, err)
 	}
@@ -173,8 +178,8 @@ func (c *cursor) clean(column int) string {
 	text := c.text(column)
 	switch {
 	case len(text) <= ledger.MaxID && isPrintableASCII(text):
-	case !utf8.ValidString(text):
-		c.fail(column, withRemedy(tabular.ErrEncoding).Error())
+	case tabular.CheckText(text) != nil: // a typed table, whose reader does not check
+		c.fail(column, tabular.ErrEncoding.Error())
 	case len(text) > ledger.MaxID && utf8.RuneCountInString(text) > ledger.MaxID:
 		c.fail(column, fmt.Sprintf("the value must have at most %d characters", ledger.MaxID))
 	case strings.ContainsFunc(text, unicode.IsControl):
@@ -211,7 +216,11 @@ func (c *cursor) score() string {
 	text := c.text(columns.ListScore)
 	x, err := tabular.ParseScore(text)
 	if err != nil || x < 0 || x > 1 {
-		c.fail(columns.ListScore, "the score must be between 0 and 1 (rescale the column, or remove it)")
+		remedy := "remove it"
+		if c.isScoreList {
+			remedy = sniff.ChooseColumn
+		}
+		c.fail(columns.ListScore, "the score must be between 0 and 1 (rescale the column, or "+remedy+")")
 	}
 	text = strings.Replace(text, ",", ".", 1)
 	if _, err := fixed.ParseDecimal(text); err != nil || !cell.IsDigit(text[0]) {

@@ -43,7 +43,7 @@ func TestDraftHasOnePeriod(t *testing.T) {
 	for name, table := range map[string]string{
 		"two months":        h + "date / 1,2,5,2026-01-31 / 2,3,5,2026-02-01",
 		"two Januaries":     h + "date / 1,2,5,2025-01-14 / 2,3,5,2026-01-15",
-		"beyond the sample": h + "date" + strings.Repeat(" / 1,2,5,2026-01-31", 10_000) + " / 2,3,5,2026-12-01",
+		"beyond the sample": h + "date" + numbered(" / 1,2,%d,2026-01-31", 10_000) + " / 2,3,5,2026-12-01",
 		"unix":              h + "timestamp / 1,2,5,1700000000 / 2,3,5,1790000000",
 		"steps":             h + "step / 1,2,5,1 / 2,3,5,700",
 	} {

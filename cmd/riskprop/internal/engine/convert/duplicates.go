@@ -17,7 +17,7 @@ type duplicates struct {
 	origins  map[uint64]*origin // first file in which each daily checksum was seen
 	copies   copies
 
-	// Suspicious rows and files, which notes.warnOfRows reports.
+	// Suspicious rows and files, which network.doubtDuplicates and notes.warnOfRows report.
 	identical, overlaps, withoutID, inTwoSources, partlyFiltered tally
 }
 
@@ -159,7 +159,6 @@ func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 		if c.row.has(columns.ID) {
 			c.seen.withoutID.add(c.row)
 		}
-		c.seen.repeats.add(c.row, r.identity)
 		return false
 	}
 	for _, column := range []int{columns.ID, columns.IDPart} {

@@ -97,7 +97,8 @@ func TestUnixTimesHaveNoTimeOfDay(t *testing.T) {
 
 func TestStatusColumns(t *testing.T) {
 	runExamples(t, "transactions: {source: f, destination: t, amount: x}", "f,t,x,Costs,acct_status,TxSts", []example{
-		{name: "the second", rows: "1,2,3,,open,RJCT", want: "1,a,2,a,3,0,", warning: `t1.csv:2 ("RJCT")`},
+		{name: "the second", rows: "1,2,3,,open,RJCT", want: "1,a,2,a,3,0,",
+			doubts: "unbooked-rows", problem: `t1.csv:2 ("TxSts: RJCT")`},
 		{name: "no status", rows: "1,2,3,pending,open,ACSC", want: "1,a,2,a,3,0,"},
 	})
 }

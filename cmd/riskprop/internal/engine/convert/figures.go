@@ -40,7 +40,7 @@ func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(
 func (n *network) measure(bank uint32, known *index) *store.Totals {
 	r, period := n.journal.totals.record(), n.journal.period()
 	r.Currency = n.currencies.result()
-	r.Caveats = n.caveats
+	r.Caveats = n.caveats()
 	r.Daily = make([]float64, period.Last-period.First+1)
 	if n.mapping.Sources != nil {
 		r.Sources = n.journal.totals.bySource(len(r.Daily))

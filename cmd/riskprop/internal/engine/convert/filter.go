@@ -7,7 +7,6 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
-	"riskprop/party/ledger"
 )
 
 // classify reports whether the current row passes the mapping's "only" and "skip" filters, and
@@ -31,41 +30,43 @@ func (p *paymentParser) classify() (included, reversal bool) {
 	}
 	reversal = met(m.Reversals) > 0
 	if !reversal {
-		p.checkStatus()
+		p.parsed.unbooked = p.unbookedStatus()
 	}
 	return true, reversal
 }
 
-// checkStatus records a finding if a status or flag column marks the current row as not booked.
-func (p *paymentParser) checkStatus() {
+// marker identifies the field that says something about a row. It is the field's index plus one, so
+// that the zero value means that no field does.
+type marker uint16
+
+// describe returns the name and the value of the field in the current row.
+func (m marker) describe(row *cursor) string { return row.Header[m-1] + ": " + row.Row[m-1] }
+
+// unbookedStatus returns the status or flag column that marks the current row as not booked.
+func (p *paymentParser) unbookedStatus() marker {
 	for _, field := range p.row.status {
 		if cell.IsUnbooked(p.row.Row[field]) {
-			if found := &p.findings.unbooked; found.add(p.row) {
-				found.first += " (" + ledger.Quote(p.row.Row[field]) + "), column " + ledger.Quote(p.row.Header[field])
-			}
-			return
+			return marker(field + 1)
 		}
 	}
 	for _, flag := range p.row.flags {
-		if text := p.row.Row[flag.Field]; flag.Marks(text) {
-			p.findings.unbooked.addValue(p.row, p.row.Header[flag.Field]+": "+text)
-			return
+		if flag.Marks(p.row.Row[flag.Field]) {
+			return marker(flag.Field + 1)
 		}
 	}
+	return 0
 }
 
-// checkReversed records a finding if a status column says that the current row was reversed or
-// returned. The row still counts, since it may be either the payment or its reversal.
-func (p *paymentParser) checkReversed() {
+// reversedStatus returns the status column that says that the current row was reversed or returned.
+// Such a row may be either the payment or its reversal.
+func (p *paymentParser) reversedStatus() marker {
 	for _, field := range p.row.status {
-		if field == p.row.Fields[columns.Kind] { // kinds have a warning of their own
-			continue
-		}
-		if status := p.row.Row[field]; p.reversed.get(status, cell.IsReversal) {
-			p.findings.reversedStatus.addValue(p.row, p.row.Header[field]+": "+status)
-			return
+		isKind := field == p.row.Fields[columns.Kind] // kinds have a check of their own
+		if !isKind && p.reversed.get(p.row.Row[field], cell.IsReversal) {
+			return marker(field + 1)
 		}
 	}
+	return 0
 }
 
 // isPending reports whether a status or flag column marks the current row as pending.

@@ -6,8 +6,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// findings counts rows and accounts that may have been misinterpreted. See [notes.warnOfRows] for
-// the resulting warnings.
+// findings counts rows and accounts that may have been misinterpreted. See [network.findDoubts]
+// and [notes.warnOfRows] for the resulting refusals and warnings.
 type findings struct {
 	placeholderIDs, floatIDs, paddedIDs, bankConflicts tally
 	withoutHolder, returns, undirected, unlistedD      tally
@@ -16,7 +16,9 @@ type findings struct {
 	unbooked, unmarkedReversals, unconverted           tally
 	movedToUTC, unreadZone, groupedIDs                 tally
 	reversedStatus, twinIDs, mixedCaseIDs              tally
-	similarBanks                                       tally
+	similarBanks, roundedAway, uncounted               tally
+
+	masked map[string]string // where each masked account id first occurs, for a message
 
 	subaccounts bool // an id such as 41.1 was seen, so 41.0 may be a subaccount rather than a float
 }

@@ -115,8 +115,9 @@ func TestFolderThatWasLoadedTwice(t *testing.T) {
 	for second, repeated := range map[string]bool{"load=2/day=2026-10-01": true, "load=1/day=2026-10-02": false} {
 		o := prepareFolder(t, columns, map[string]string{"load=1/day=2026-10-01/a.csv": table,
 			second + "/a.csv": table})
-		o.wantSuccess(t)
-		if strings.Contains(o.stderr, second+"/a.csv:2") != repeated {
+		if repeated {
+			o.wantDoubts(t, "overlapping-files", second+"/a.csv")
+		} else if o.wantSuccess(t); strings.Contains(o.stderr, second) {
 			t.Errorf("%s: %s", second, o.stderr)
 		}
 	}

@@ -38,10 +38,9 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 	for _, c := range [][2]string{
 		{"status", "Closed"}, {"status", "cleared / 5,6,8,escalated"}, {"item_status", "ok"},
 	} {
-		m, o := prepareDraft(t, table(c[0], "Pending", c[1]))
-		if m.Skip != nil || !strings.Contains(o.stderr, `t1.csv:2 ("Pending"), column "`+c[0]) {
-			t.Errorf("%s: want a warning instead of the filter %v, got %s", c, m.Skip, o.stderr)
-		}
+		rows := lines(table(c[0], "Pending", c[1])) // the draft has no filter, so the pending row counts
+		prepare(t, suggestFor(t, rows).stdout, rows).
+			wantDoubts(t, "unbooked-rows, mixed-statuses", `t1.csv:2 ("`+c[0]+`: Pending")`)
 	}
 	prepareDraft(t, table("status,processing_status", "booked,completed", "rejected,completed"))
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,5,0,\n")
@@ -66,7 +65,7 @@ func TestDraftTakesCashOnlyOnEvidence(t *testing.T) {
 		payments + "T1,4,8,Cash deposit / T1,5,8,Cash deposit":            "CASH DEPOSIT",
 		payments + "T1,4,8,Cash deposit / T2,5,8,Cash deposit":            "CASH DEPOSIT",
 		payments + "1,4,8,Cash deposit / 2,5,8,Cash deposit":              "",
-		payments + "1,4,8,Cash" + strings.Repeat(" / ,4,8,Cash", 4):       "CASH",
+		payments + "1,4,8,Cash" + numbered(" / ,4,%d,Cash", 4):            "CASH",
 		"account,amount,type / 1,9,Direct deposit / 1,9,Transfer in":      "",
 		payments + "4,4,8,Cash lodged / 5,5,8,Cash lodged":                "CASH LODGED",
 		payments + ",1,9,Cash / 1,T1,8,ATM withdrawal":                    "CASH,ATM WITHDRAWAL",

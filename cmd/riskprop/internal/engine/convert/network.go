@@ -7,7 +7,6 @@ import (
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 
@@ -24,7 +23,7 @@ type network struct {
 	duplicates *duplicates
 	journal    *journal
 	findings   *findings
-	caveats    []store.Caveat
+	doubts     []Doubt
 	month      string     // YYYY-MM if an invitation sets the date range, otherwise empty
 	scores     *scoreList // the content of Job.Scores; nil without one
 }
@@ -39,7 +38,7 @@ func newNetwork(job Job) *network {
 		currencies: newCurrencies(job.Mapping),
 		duplicates: newDuplicates(),
 		journal:    newJournal(job.Mapping.Time),
-		findings:   new(findings),
+		findings:   &findings{masked: make(map[string]string)},
 	}
 	if job.Scores != "" {
 		n.scores = &scoreList{ScoreList: ScoreList{File: job.Scores}}
@@ -67,11 +66,12 @@ func (n *network) describeWindow() string {
 	return "between time.start and time.end"
 }
 
-// addCaveat records a caveat unless one of that kind already exists.
-func (n *network) addCaveat(kind, message string) {
-	if !slices.ContainsFunc(n.caveats, func(c store.Caveat) bool { return c.Kind == kind }) {
-		n.caveats = append(n.caveats, store.Caveat{Kind: kind, Message: message})
+// ofSource returns the words that name l's source in a message, or "" if the mapping has no sources.
+func (n *network) ofSource(l *layout) string {
+	if n.mapping.Sources == nil {
+		return ""
 	}
+	return " of the source " + ledger.Quote(l.Name)
 }
 
 // settle resolves each account's bank and spelling, nets the payments, and totals each account's
@@ -81,7 +81,6 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 		problems.Addf("%s: account ids were written as floating-point numbers, which lose zeros and digits: "+
 			"export them as text (in pandas: dtype=str)", n.findings.floatIDs.first)
 	}
-	n.duplicates.finish()
 	n.accounts.findPadded(&n.findings.paddedIDs, n.banks)
 	if len(n.banks.standIn) > 0 {
 		moved := n.accounts.place(n.banks, n.journal.payments)
@@ -142,9 +141,12 @@ func (n *network) chooseBanks(count int, p *ledger.Problems) []uint32 {
 		j.counted, j.onlyMargin = j.exported, true
 	}
 	if outgoing := j.leftOut.NoDestination + j.leftOut.CashOut; !j.counted.Set && outgoing+j.leftOut.ZeroAmount > 0 {
+		remedy := "check the account and amount columns in the mapping"
+		if n.findings.roundedAway.count > 0 {
+			remedy = scaleAmounts
+		}
 		p.Addf("no payments into an account were found (rows without a payee: %d; "+
-			"with an amount that rounds to 0: %d): check the account and amount columns in the mapping",
-			outgoing, j.leftOut.ZeroAmount)
+			"with an amount that rounds to 0: %d): %s", outgoing, j.leftOut.ZeroAmount, remedy)
 		return nil
 	}
 	if !j.counted.Set {

@@ -18,9 +18,10 @@ type origin struct {
 	hasIDs bool
 }
 
-// addToDay adds r's payment to the checksum of its day. The checksum omits the kind, because two
-// source systems may use different names for the same transaction type.
-func (c *duplicateChecker) addToDay(r *parsedRow, inRange bool) {
+// addToDay adds r's payment, which must be able to affect the sums, to the checksum of its day. The
+// checksum omits the kind, because two source systems may name one transaction type differently.
+// A row without a transaction id is also compared with the earlier ones.
+func (c *duplicateChecker) addToDay(r *parsedRow) {
 	p := r.payment
 	slot := 2 * uint(p.day)
 	if p.source == 0 && p.flags&notCash == 0 {
@@ -30,8 +31,9 @@ func (c *duplicateChecker) addToDay(r *parsedRow, inRange bool) {
 	checksum := maphash.Comparable(c.seen.repeats.seed, [3]uint64{
 		uint64(p.source)<<32 | uint64(p.destination), uint64(p.day)<<8 | uint64(p.flags), uint64(p.amount)})
 	c.sums[slot] += checksum
-	if inRange {
-		c.addToCopies(p, r.identity.hasID, slot, checksum)
+	c.addToCopies(p, r.identity.hasID, slot, checksum)
+	if !r.identity.hasID {
+		c.seen.repeats.add(c.row, r.identity)
 	}
 }
 

@@ -3,29 +3,34 @@ package convert_test
 import (
 	"strings"
 	"testing"
+
+	"riskprop/party/config"
 )
 
-func TestWarningsAcrossFiles(t *testing.T) {
+func TestDoubtsAcrossFiles(t *testing.T) {
 	const loaded, numbered = "date,from,to,amount,loaded / ", "date,from,to,amount,txn_id / "
 	const row, other = "2026-11-04,@A,@B,100,", "2026-11-05,@A,@B,100,"
 	const deposit = "date,from,to,amount,type / 2026-11-23,@A,@B,5,transfer / 2026-11-23,,@A,9400,cash deposit"
+	const overlap, currency = config.OverlappingFiles, config.CurrencyInName
 	for name, c := range map[string]struct {
 		files
-		named bool // whether a warning should name the file starting with z
+		doubt string // its message must name the file starting with z
 	}{
-		"overlap":        {files{"a.csv": loaded + row + "a", "z.csv": loaded + row + "z / " + other + "z"}, true},
-		"next day":       {files{"a.csv": loaded + row + "a", "z.csv": loaded + other + "z"}, false},
-		"two ids":        {files{"a.csv": numbered + row + "T1", "z.csv": numbered + row + "T2"}, false},
-		"one id":         {files{"a.csv": numbered + row + "T1", "z.csv": numbered + row + "T1"}, false},
-		"cash twice":     {files{"a.csv": deposit, "z.csv": tellerTable}, true},
-		"two currencies": {files{"a_EUR.csv": loaded + row, "z_usd.csv": loaded + other}, true},
-		"in folders":     {files{"EUR/a.csv": loaded + row, "USD/z.csv": loaded + other}, true},
-		"one currency":   {files{"a_EUR.csv": loaded + row, "z_eur.csv": loaded + other}, false},
-		"hexadecimal":    {files{"a-1aed.csv": loaded + row, "z-cad7.csv": loaded + other}, false},
+		"overlap":        {files{"a.csv": loaded + row + "a", "z.csv": loaded + row + "z / " + other + "z"}, overlap},
+		"next day":       {files{"a.csv": loaded + row + "a", "z.csv": loaded + other + "z"}, ""},
+		"two ids":        {files{"a.csv": numbered + row + "T1", "z.csv": numbered + row + "T2"}, ""},
+		"one id":         {files{"a.csv": numbered + row + "T1", "z.csv": numbered + row + "T1"}, ""},
+		"cash twice":     {files{"a.csv": deposit, "z.csv": tellerTable}, overlap},
+		"two currencies": {files{"a_EUR.csv": loaded + row, "z_usd.csv": loaded + other}, currency},
+		"in folders":     {files{"EUR/a.csv": loaded + row, "USD/z.csv": loaded + other}, currency},
+		"one currency":   {files{"a_EUR.csv": loaded + row, "z_eur.csv": loaded + other}, ""},
+		"hexadecimal":    {files{"a-1aed.csv": loaded + row, "z-cad7.csv": loaded + other}, ""},
 	} {
 		t.Chdir(t.TempDir())
 		o, _ := c.run(t, "in", "", "")
-		if o.err != nil || strings.Contains(o.stderr, "/z") != c.named {
+		if c.doubt != "" {
+			o.wantDoubts(t, c.doubt, "/z")
+		} else if o.err != nil || strings.Contains(o.stderr, "/z") {
 			t.Errorf("%s: %v\n%s", name, o.err, o.stderr)
 		}
 	}

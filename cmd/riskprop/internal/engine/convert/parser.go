@@ -18,6 +18,8 @@ type parsedRow struct {
 	label    tabular.Label
 	filtered bool // excluded by an "only" or "skip" filter; payment holds just the amount
 	paidOut  bool
+
+	unbooked, reversed marker // the status that says so, although no filter has matched
 }
 
 // paymentParser converts the current transaction row to a parsedRow. It delegates cell parsing to
@@ -55,7 +57,7 @@ func (p *paymentParser) parse() {
 	r.amount, r.flags = p.entry(&p.kinds.list[r.kind], marked)
 	r.written = p.amounts.written
 	if r.flags&reverses == 0 {
-		p.checkReversed()
+		r.reversed = p.reversedStatus()
 	}
 	r.day = p.times.day()
 	r.label = p.row.labelIn(columns.Label)
@@ -161,7 +163,7 @@ func (p *paymentParser) kind() uint16 {
 		return 0
 	}
 	k := kind{
-		name: text, suspect: p.layout.Reversals == nil && cell.IsReversal(text),
+		name: text, suspect: cell.IsReversal(text),
 		cashIn:  p.layout.AllCash || containsValue(p.layout.CashIn, text),
 		cashOut: containsValue(p.layout.CashOut, text),
 	}

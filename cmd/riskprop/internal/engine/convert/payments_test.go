@@ -13,6 +13,10 @@ type example struct {
 	name, mapping, rows string
 	want, margin        string
 	warning, problem    string // expected substrings of the warning and error; empty if none is expected
+
+	// doubts lists the names under "dismiss" for which the table is refused, with a message that
+	// contains problem. The other fields then describe the result once they are dismissed.
+	doubts string
 }
 
 func lines(text string) string {
@@ -28,8 +32,12 @@ func runExamples(t *testing.T, mapping, header string, examples []example) {
 	t.Helper()
 	for _, e := range examples {
 		t.Run(e.name, func(t *testing.T) {
-			o := prepare(t, "version: 1\n"+lines(mapping)+lines(e.mapping), lines(header)+lines(e.rows))
-			if e.problem != "" {
+			mapping, table := "version: 1\n"+lines(mapping)+lines(e.mapping), lines(header)+lines(e.rows)
+			o := prepare(t, mapping, table)
+			if e.doubts != "" {
+				o.wantDoubts(t, e.doubts, e.problem)
+				o = prepare(t, mapping+dismiss(e.doubts), table)
+			} else if e.problem != "" {
 				o.wantProblem(t, e.problem)
 				return
 			}
@@ -57,7 +65,7 @@ func TestStatements(t *testing.T) {
 		{name: "signs", rows: "1,2,b,-5,1.10.26, / 1,2,b,7,1.10.26,", want: "2,b,1,a,7,0, / 1,a,2,b,5,0,"},
 		{name: "inverted signs", mapping: "negative: credit", rows: "1,2,b,-5,1.10.26,", want: "2,b,1,a,5,0,"},
 		{name: "no signs", rows: "1,2,b,2,1.10.26, / 1,2,b,3,1.10.26,", want: "2,b,1,a,5,0,",
-			warning: "transactions.direction"},
+			doubts: "one-direction", problem: "transactions.direction"},
 		{name: "in two statements", rows: "1,2,a,-5,1.10.26,out / 2,1,a,5,1.10.26,in", want: "1,a,2,a,5,0,in"},
 		{name: "in two without a bank", rows: "1,2,,-5,1.10.26, / 2,1,,5,1.10.26,", want: "1,a,2,a,5,0,"},
 		{name: "in two months", rows: "1,2,a,-5,31.10.26, / 2,1,a,5,2.11.26,", want: "1,a,2,a,5,1,"},
@@ -77,13 +85,15 @@ func TestStatements(t *testing.T) {
 
 func TestSkipMissesAStatus(t *testing.T) {
 	runExamples(t, "transactions: {source: f, destination: t, amount: x} / skip: {outcome: [rejected]}", "f,t,x,outcome",
-		[]example{{name: "code", rows: "1,2,1,rejected / 1,2,2,RJCT", want: "1,a,2,a,2,0,", warning: "t1.csv:3"}})
+		[]example{{name: "code", rows: "1,2,1,rejected / 1,2,2,RJCT", want: "1,a,2,a,2,0,",
+			doubts: "unbooked-rows", problem: "t1.csv:3"}})
 }
 
 func TestKindsWithSpecialMeaning(t *testing.T) {
 	const mapping = "transactions: {source: f, destination: t, amount: x, kind: k} / cash: {in: [cash]} / reversals: {k: r}"
 	runExamples(t, mapping, "f,t,x,k", []example{
-		{name: "rejected", rows: "1,2,1,rejected", want: "1,a,2,a,1,0,rejected", warning: "t1.csv:2"},
+		{name: "rejected", rows: "1,2,1,rejected", want: "1,a,2,a,1,0,rejected",
+			doubts: "unbooked-rows", problem: "t1.csv:2"},
 		{name: "unlisted cash", rows: ",2,1,ATM", want: "(no payer),(outside),2,a,1,0,ATM", warning: "ATM"},
 		{name: "negative and swapped", rows: "1,2,5, / 2,1,-2,r", want: "1,a,2,a,3,0,"},
 		{name: "negative, paid both ways", rows: "1,2,5, / 2,1,1, / 2,1,-2,r", want: "1,a,2,a,5,0,", warning: "t1.csv:4"},
@@ -125,7 +135,8 @@ func TestReversals(t *testing.T) {
 			want: "1,a,2,a,9,0,rent"},
 		{name: "not of a later payment", rows: paid + "1,2,-9,1.10.26,rent", want: "1,a,2,a,9,0,rent", warning: "t1.csv:3"},
 		{name: "unmatched", rows: paid + "2,1,-3,6.10.26,", want: "1,a,2,a,9,0,rent", warning: "3.00"},
-		{name: "not marked", rows: "1,2,2,6.10.26,Storno", want: "1,a,2,a,2,0,Storno", warning: "t1.csv:2"},
+		{name: "not marked", rows: "1,2,2,6.10.26,Storno", want: "1,a,2,a,2,0,Storno",
+			doubts: "reversal-kinds", problem: "t1.csv:2"},
 		{name: "decomposed", mapping: "reversals: {kind: Rück}", rows: paid + "1,2,9,6.10.26,Ru\u0308ck"},
 		{name: "marked", mapping: marked, rows: paid + "1,2,2,6.10.26,Storno 1", want: "1,a,2,a,7,0,rent"},
 		{name: "marked and swapped", mapping: marked, rows: paid + "2,1,2,6.10.26,storno", want: "1,a,2,a,7,0,rent"},
@@ -147,8 +158,9 @@ func TestReversedCashGivesNoScore(t *testing.T) {
 func TestFilters(t *testing.T) {
 	const rows = "1,2,1,booked / 1,2,2,REJECTED / 1,2,4,"
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount}", "from,to,amount,status", []example{
-		{name: "none", rows: rows, want: "1,a,2,a,7,0,", warning: "t1.csv:3"},
-		{name: "skip", mapping: "skip: {status: [rejected]}", rows: rows + " / ,,x,rejected", want: "1,a,2,a,5,0,"},
+		{name: "none", rows: rows, want: "1,a,2,a,7,0,", doubts: "unbooked-rows, mixed-statuses", problem: "t1.csv:3"},
+		{name: "skip", mapping: "skip: {status: [rejected]}", rows: rows + " / ,,x,rejected", want: "1,a,2,a,5,0,",
+			doubts: "mixed-statuses"},
 		{name: "only", mapping: "only: {Status: Booked}", rows: rows, want: "1,a,2,a,1,0,"},
 		{name: "patterns", mapping: `skip: {status: ["", "*j*ed"]}`, rows: rows, want: "1,a,2,a,1,0,"},
 		{name: "any text", mapping: `skip: {status: "*"}`, rows: rows, want: "1,a,2,a,4,0,"},

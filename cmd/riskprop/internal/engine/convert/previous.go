@@ -15,6 +15,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/human"
+	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/month/alarm"
 	"riskprop/party/store"
@@ -69,7 +70,7 @@ func readPrevious(dir string) (*store.Totals, *index, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		known.add(key{id: t.Row[id]}, 1)
+		known.add(key{id: ledger.NormalizeID(t.Row[id])}, 1)
 	}
 	return &r, known, nil
 }

@@ -28,6 +28,7 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 		return row.Close()
 	}
 	row.problems = problems
+	row.ChecksCutOff = true
 	row.selectFields()
 	n.watch(row)
 	s := &scanner{row: row, log: job.Log, step: step}
@@ -37,8 +38,8 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 		err = n.readPayments(ctx, s, job.Serial)
 	}
 	if row.FillsWorksheet() {
-		n.addCaveat("cut-off", path+" ends at the last row of an Excel worksheet, so rows are probably missing: "+
-			"export it again without a spreadsheet")
+		n.doubt(config.CutOff, "a table ends at the last row of an Excel worksheet, so rows are probably missing",
+			"export "+path+" again without a spreadsheet")
 	}
 	return errors.Join(err, row.Close())
 }
@@ -117,6 +118,7 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 	b := &booker{
 		row: row, times: &p.times, journal: n.journal, accounts: n.accounts, kinds: n.kinds, findings: n.findings,
 		branches:    n.branches,
+		statuses:    row.layout.statusesIn(row),
 		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
 		needsScores: n.needsListedScores(),
 	}

@@ -2,7 +2,6 @@ package convert_test
 
 import (
 	"compress/gzip"
-	"os"
 	"strings"
 	"testing"
 )
@@ -16,18 +15,17 @@ func TestEscapeFarIntoAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, table := range []string{text, packed.String()} {
-		prepare(t, plainMap, table).wantSuccess(t)
+		prepare(t, plainMap+allowRepeats, table).wantSuccess(t)
 		wantFile(t, "a/accounts.csv", "id,risk_score\nx\\1,0.000000\n")
 	}
 }
 
-func TestFullWorksheetIsACaveat(t *testing.T) {
-	for rows, want := range map[int]int{1<<16 - 1: 1, 1 << 16: 0} {
-		table := header + strings.Repeat("x,a,y,b,1,2026-10-01\n", rows)
-		prepare(t, plainMap, table, table).wantSuccess(t)
-		totals, err := os.ReadFile("out/a/totals.json")
-		if got := strings.Count(string(totals), `"cut-off"`); err != nil || got != want {
-			t.Errorf("%d rows give %d caveats, %v", rows, got, err)
-		}
+func TestFullWorksheet(t *testing.T) {
+	table := func(payee string, rows int) string { return header + numbered("x,a,"+payee+",b,%d,2026-10-01\n", rows) }
+	full := []string{table("y", 1<<16-1), table("z", 1<<16-1)}
+	prepare(t, plainMap, full...).wantDoubts(t, "cut-off, cut-off", "t2.csv")
+	if got := caveatsDespiteDoubts(t); got != "cut-off" {
+		t.Errorf("the caveats are %q, want one for both files", got)
 	}
+	prepare(t, plainMap, table("y", 1<<16)).wantSuccess(t)
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
+	"riskprop/party/config"
 	"riskprop/party/partytest/long"
 )
 
@@ -218,4 +219,35 @@ func TestRecipes(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The recipe for a graph export gives each payment the banks from the table of accounts.
+func TestRecipeForBanksInATableOfAccounts(t *testing.T) {
+	if _, err := exec.LookPath("duckdb"); err != nil && !long.Enabled() {
+		t.Skip(err)
+	}
+	page, err := os.ReadFile("../../../../../docs/data.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const section = "exporting-from-a-warehouse"
+	links := recipesIn(config.JoinBanks)
+	if len(links) != 1 {
+		t.Fatalf("the advice links to %q", links)
+	}
+	t.Chdir(t.TempDir())
+	write(t, "raw.csv", lines("booked,id,amount,kind,payer,payee / 2026-10-01,T1,900,cash,,007 / "+
+		"2026-10-02,T2,5.25,sct,007,8 / 2026-10-03,T3,7,sct,8,9"))
+	write(t, "accounts.csv", lines("id,bank / 007,ALICNL2A / 7,BOBBNL2A / 8,BOBBNL2A / 9,30-12-34"))
+	write(t, "recipe.sql", "CREATE TABLE accounts AS FROM read_csv('accounts.csv', all_varchar = true);\n"+
+		blockUnder(t, string(page), string(links[0]), "sql"))
+	write(t, "map.yaml", blockUnder(t, string(page), section, "yaml"))
+	duckdb := exec.CommandContext(t.Context(), "sh", "-c", blockUnder(t, string(page), section, "sh"))
+	if out, err := duckdb.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	o := runWith(t, Options{Map: "map.yaml", Bank: "alice", Banks: 3, Out: "out", Files: []string{"payments.parquet"}})
+	o.wantSuccess(t)
+	wantFile(t, "alice/transactions.csv",
+		transactions+lines(",,007,alice,900,0,cash / 007,alice,8,bob,5.25,0,sct / 8,bob,9,alice,7,0,sct"))
 }

@@ -26,7 +26,12 @@ type repeats struct {
 	partial bool   // some row hashes omit unused columns, which are not read from Parquet files
 	lines   lineCount
 
-	acrossFiles int // number of rows that repeat a row of an earlier file; set by finish
+	repeatCounts // set by finish
+}
+
+// repeatCounts estimates from the sample how many of all rows repeat an earlier one.
+type repeatCounts struct {
+	withinFiles, acrossFiles int // by whether the earlier row is in the same file
 }
 
 type repeatShard struct {
@@ -35,7 +40,7 @@ type repeatShard struct {
 	count   int // number of repeated rows
 	first   int // line number of the first repeated row
 
-	acrossFiles int // number of repeated rows whose first occurrence is in an earlier file
+	repeatCounts
 }
 
 type hashedRow struct {
@@ -94,8 +99,11 @@ func (s *repeatShard) check(mask uint64, lines *lineCount) {
 			*slot = uint32(len(seen))
 			continue
 		}
+		weight := int(mask + 1) // the number of rows that a sampled row represents now
 		if seen[*slot-1].line <= lines.file(row.line).before {
-			s.acrossFiles++
+			s.acrossFiles += weight
+		} else {
+			s.withinFiles += weight
 		}
 		s.count++
 		if s.count == 1 {
@@ -112,6 +120,7 @@ func (r *repeats) finish() (twice tally) {
 	first := math.MaxInt
 	for _, s := range r.shards {
 		twice.count += s.count
+		r.withinFiles += s.withinFiles
 		r.acrossFiles += s.acrossFiles
 		if s.count > 0 && s.first < first {
 			first = s.first

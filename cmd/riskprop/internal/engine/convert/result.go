@@ -27,6 +27,7 @@ type Result struct {
 	Reversals     int     // number of reversal rows
 	Mirrored      float64 // total amount found in both the payer's and the payee's statement
 	ExportedTwice bool    // at least a quarter of the rows count twice, because two files list them
+	Doubts        []Doubt // nil without Job.KeepDoubtful
 	Notes         []Note
 
 	Totals         []Total  // grand total, then one total per outcome ("kept", "netted" and so on)
@@ -103,7 +104,8 @@ func (n *network) result(banks []uint32, records []*store.Totals, sums *periodSu
 		LeftOut:       j.leftOut,
 		Reversals:     j.reversals,
 		Mirrored:      j.netter.mirrored,
-		ExportedTwice: n.exportedTwice(),
+		ExportedTwice: n.duplicates.exportedTwice(),
+		Doubts:        n.doubts,
 		Notes:         n.review(banks, sums),
 		ControlSum:    j.totals.control.amount(),
 	}

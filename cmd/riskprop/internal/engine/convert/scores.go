@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
@@ -19,6 +18,9 @@ import (
 
 // SuspectScore is the initial score of an account that [Job.Scores] lists without a score.
 const SuspectScore = "1"
+
+// listSample is the number of rows from which the columns of [Job.Scores] are recognized.
+const listSample = 10_000
 
 // scoreList holds the initial scores that [Job.Scores] supplies.
 type scoreList struct {
@@ -45,8 +47,8 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 		problems.Add(err)
 		return nil
 	}
-	r.row = &cursor{Table: table, layout: new(layout), blanks: make(cellCache), problems: problems}
-	if err := r.begin(ctx, job.Log); err != nil {
+	r.row = &cursor{Table: table, layout: new(layout), blanks: make(cellCache), problems: problems, isScoreList: true}
+	if err := r.locate(job.ScoreColumn, job.Log); err != nil {
 		problems.Add(err)
 		return table.Close()
 	}
@@ -69,7 +71,7 @@ type scoreReader struct {
 	banks   *bankTable
 	written []uint32 // banks that get a folder
 
-	flags     bool // see [sniff.ScoreListLayout.Flags]
+	layout    sniff.ScoreListLayout
 	hasUnused bool // the list has a column without a role
 	hasValues bool // the column of flags has a cell that is not empty
 
@@ -83,35 +85,27 @@ type scoreReader struct {
 	folderless tally                           // counts listed accounts at banks that get no folder
 }
 
-// begin reads the first row, locates the columns, and adds the row.
-func (r *scoreReader) begin(ctx context.Context, log Logger) error {
+// locate finds the columns of the list. choice is [Job.ScoreColumn].
+func (r *scoreReader) locate(choice string, log Logger) (err error) {
 	row := r.row
 	row.IsData = func(cells []string) bool { // an account may be named Total
 		isNamedLikeTotal := func(text string) bool { return tabular.IsCaption(text) && r.finder.has(text) }
 		return slices.ContainsFunc(cells, isNamedLikeTotal)
 	}
-	if err := row.Next(); err == io.EOF {
+	sample := row.Peek(listSample)
+	if sample == nil {
+		if err := row.Next(); err != nil && err != io.EOF { // every row is malformed
+			return err
+		}
 		return fmt.Errorf("%s: no account is listed below the header %s: list one id on each line",
 			row.place(), ledger.QuoteAll(row.Header))
-	} else if err != nil {
-		return err
 	}
-	var size listSize // stays zero unless the meaning of a column depends on it
-	layout, err := sniff.DescribeScoreList(row.Table, sniff.Accounts{
-		Has: r.finder.has, HasBank: r.finder.hasBank,
-		MostAreListed: func(fields []int) bool {
-			size = r.measure(ctx, fields)
-			return size.isMost()
-		},
-	})
-	if size.unknown {
-		log.Warn("%s is a pipe and too long to count, so it is taken for a table of most accounts: "+
-			"if it lists only suspects, save it as a file", row.Name)
-	}
+	accounts := sniff.Accounts{Has: r.finder.has, HasBank: r.finder.hasBank}
+	r.layout, err = sniff.DescribeScoreList(row.Header, sample, accounts, choice)
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", row.Name, row.HeaderLine, err)
 	}
-	fields := layout.Fields
+	fields := r.layout.Fields
 	r.list.HasBanks = fields[columns.ListBank] >= 0
 	if r.banks.numSynthetic > 0 { // the payments name no banks to compare with
 		fields[columns.ListBank] = -1
@@ -126,31 +120,18 @@ func (r *scoreReader) begin(ctx context.Context, log Logger) error {
 		}
 	}
 	r.list.Column = row.Names[columns.ListScore]
-	r.flags = layout.Flags
-	r.onlyMarks = layout.MayBeFlags
+	r.onlyMarks = r.layout.MayBeFlags
 	r.hasUnused = unused != nil
-	if layout.Guesses != nil {
-		second := "score"
-		if r.flags {
-			second = "suspect; if all accounts are suspects, remove the marks"
-		}
-		log.Warn("%s:%d is treated as a header, with %s: if that is right, name the columns account and %s",
-			row.Name, row.HeaderLine, strings.Join(layout.Guesses, " and "), second)
+	if r.layout.Guess != "" {
+		log.Warn("%s:%d is treated as a header, with the ids under %s: if that is right, name the column account",
+			row.Name, row.HeaderLine, r.layout.Guess)
 	}
-	if unused != nil && !row.has(columns.ListScore) {
-		log.Warn("%s: the columns %s are not used, so every listed account is a suspect: "+
-			"if one has scores from 0 to 1, name it score, and if one marks the suspects, name it suspect",
-			row.Name, ledger.QuoteAll(unused))
-		if size.listed > 0 && !size.isMost() {
-			log.Say("%s names only %d of the %d accounts, so it is taken for a list of suspects, not a table of labels.",
-				row.Name, size.listed, size.all)
-		}
-	} else if unused != nil {
+	if unused != nil {
 		log.Say("The columns %s of %s are not used.", ledger.QuoteAll(unused), row.Name)
 	}
 	row.selectFields()
-	row.begin()
-	r.add()
+	row.Decode(r.layout.IgnoredFields()...)
+	row.used = slices.Concat(row.used, r.layout.IgnoredFields())
 	return nil
 }
 
@@ -158,6 +139,9 @@ func (r *scoreReader) begin(ctx context.Context, log Logger) error {
 // agree, whereas a single mark makes it a suspect.
 func (r *scoreReader) add() {
 	row := r.row
+	if err := r.layout.CheckRow(row.Row); err != nil {
+		row.problems.Addf("%s: %w", row.place(), err)
+	}
 	name := ledger.Endpoint{ID: cell.CanonicalID(row.id(columns.ListID))}
 	if !row.blank(columns.ListBank) {
 		name.Bank = r.banks.nameOf(row.clean(columns.ListBank))
@@ -207,7 +191,7 @@ func (r *scoreReader) score() string {
 	if !r.row.has(columns.ListScore) {
 		return SuspectScore
 	}
-	if r.flags {
+	if r.layout.Flags {
 		if score, isFlag := r.flag(); isFlag {
 			return score
 		}
@@ -224,7 +208,11 @@ func (r *scoreReader) flag() (score string, isFlag bool) {
 	x, err := tabular.ParseScore(text)
 	set := x == 1
 	if err != nil {
-		set = r.row.isPositive(columns.ListScore, r.row.labelIn(columns.ListScore))
+		label := r.row.labelIn(columns.ListScore)
+		if label != tabular.Positive && label != tabular.Negative {
+			r.row.fail(columns.ListScore, "expected 1, 0, yes or no (correct it, or "+sniff.ChooseColumn+")")
+		}
+		set = label == tabular.Positive
 	} else if x != 0 && x != 1 {
 		return "", false
 	}
@@ -283,13 +271,13 @@ func (r *scoreReader) reviewColumn(log Logger) {
 		}
 	}
 	switch {
-	case r.flags && !r.hasValues: // the list is longer than the sample, or the column would be unused
+	case r.layout.Flags && !r.hasValues:
 		problems.Addf("%s: the column %s is empty: mark the suspects in it with 1, "+
-			"or remove it if all accounts are suspects", list.File, list.Column)
+			"or pass --score-column none if all accounts are suspects", list.File, list.Column)
 	case !r.onlyMarks && r.overruled.count > 0:
 		problems.Addf("%s: the column %s gives this account two different scores: keep only one row",
 			r.overruled.first, list.Column)
-	case r.onlyMarks && !r.flags:
+	case r.onlyMarks && !r.layout.Flags:
 		r.warnOfMarks(log)
 	}
 }
@@ -300,8 +288,8 @@ func (r *scoreReader) warnOfMarks(log Logger) {
 	list := r.list
 	if list.AtZero > 0 {
 		log.Warn("%s: the column %s has only 0 and 1, and is taken for scores, which leaves %s at 0: "+
-			"if it marks the suspects, name it suspect; if all accounts are suspects, remove it",
-			list.File, list.Column, human.Count(list.AtZero, "listed account"))
+			"to confirm or correct that, %s",
+			list.File, list.Column, human.Count(list.AtZero, "listed account"), sniff.ChooseColumn)
 	}
 	if r.overruled.count > 0 {
 		log.Warn("%s: the column %s gives this account both 0 and 1, so it starts at 1: "+

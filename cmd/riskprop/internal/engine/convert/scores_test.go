@@ -25,6 +25,12 @@ NL91ABNA0417164300,west,K4,tiny,10,2026-10-01
 // withScores converts pooledPayments and any further tables, with list as the file of --scores.
 func withScores(t *testing.T, mapping, bank, list string, tables ...string) outcome {
 	t.Helper()
+	return runWith(t, writeScores(t, mapping, bank, list, tables...))
+}
+
+// writeScores writes the files of withScores into a new working directory, and returns its options.
+func writeScores(t *testing.T, mapping, bank, list string, tables ...string) Options {
+	t.Helper()
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", mapping)
 	write(t, "payments.csv", pooledPayments)
@@ -36,7 +42,7 @@ func withScores(t *testing.T, mapping, bank, list string, tables ...string) outc
 		write(t, "customers.csv", text)
 		options.Files = append(options.Files, "customers.csv")
 	}
-	return runWith(t, options)
+	return options
 }
 
 // positiveScores reads all written folders as a party does, and returns the initial scores above 0
@@ -87,8 +93,6 @@ func TestScoreLists(t *testing.T) {
 		{"K2,0.25,\nK1,1,\n", scores{"south/K2": 0.25, "north/K1": 1}, 2, ""},
 		{"K2;0,25\nK1;1\n", scores{"south/K2": 0.25, "north/K1": 1}, 2, ""},
 		{"Risk Score,Name,IBAN\n25 %,Smith,K2\n", scores{"south/K2": 0.25}, 1, ""},
-		{"node,probability\nK2,0.25\n", scores{"south/K2": 0.25}, 1, `"probability"`},
-		{"account,cleared\nK2,1\n", scores{"south/K2": 1}, 1, `"cleared"`},
 		{"id,suspect\nK2,1\nK1,0\n", scores{"south/K2": 1}, 2, ""},
 		{"id,account_age,score\nK2,7,1\n", scores{"south/K2": 1}, 1, ""},
 		{"malory\nK2\n", scores{"south/K2": 1}, 1, `"malory"`},
@@ -98,37 +102,25 @@ func TestScoreLists(t *testing.T) {
 			scores{"south/7": 0.5, "north/7": 0.25, "north/K1": 1}, 3, ""},
 		{"south,7\n", scores{"south/7": 1}, 1, ""},
 		{"7,north,0.5\n", scores{"north/7": 0.5}, 1, ""},
-		{"account,reason\nK2,mule\n", scores{"south/K2": 1}, 1, `"reason"`},
 		{"ACCT-9\nK2\nacct-9\n", scores{"south/K2": 1}, 2, `list.csv:1 ("ACCT-9")`},
 		{"account,bank\nK2,south\nK1,south\n", scores{"south/K2": 1}, 2, `list.csv:3 ("K1" at "south")`},
 		{"K2\nK4\n", scores{"south/K2": 1}, 2, `list.csv:2 ("K4" at "tiny")`},
 
 		// A column that marks the suspects is read, wherever it is and however it is spelled.
-		{"account,is_fraud,opened\nK2,1,2026-08-01\nK1,0,2019-03-12\n", scores{"south/K2": 1}, 2, `"is_fraud"`},
-		{"isSAR,node,balance\n0,K1,5\n1,K2,7\n", scores{"south/K2": 1}, 2, `"isSAR"`},
+		{"account,is_fraud,opened\nK2,1,2026-08-01\nK1,0,2019-03-12\n", scores{"south/K2": 1}, 2, ""},
+		{"isSAR,node,balance\n0,K1,5\n1,K2,7\n", scores{"south/K2": 1}, 2, `the ids under "node"`},
 		{"id,suspect,name\nK1,,Smith\nK2,x,Jones\n", scores{"south/K2": 1}, 2, ""},
-		{"account,is_mule\nK1,FALSE\nK2,TRUE\n", scores{"south/K2": 1}, 2, `"is_mule"`},
-		{"account,label,age\nK1,normal,3\nK2,fraud,4\n", scores{"south/K2": 1}, 2, `"label"`},
-		{",id,label,has_label\n5,K1,,False\n3,K2,1.0,True\n", scores{"south/K2": 1}, 2, `marked under "label"`},
-		{"account,label,age\nK1,,3\nK2,mule,4\n", scores{"south/K2": 1}, 2, `marked under "label"`},
-		{"probability,customer\n0.25,K2\n0,K1\n", scores{"south/K2": 0.25}, 2, `the scores under "probability"`},
-		{"fraud_confirmed,customer\n1,K2\n0,K1\n", scores{"south/K2": 1}, 2, `"fraud_confirmed"`},
+		{"account,is_mule\nK1,FALSE\nK2,TRUE\n", scores{"south/K2": 1}, 2, ""},
+		{"account,label,age\nK1,normal,3\nK2,fraud,4\n", scores{"south/K2": 1}, 2, ""},
+		{",id,label,has_label\n5,K1,,False\n3,K2,1.0,True\n", scores{"south/K2": 1}, 2, ""},
+		{"account,label,age\nK1,,3\nK2,mule,4\n", scores{"south/K2": 1}, 2, ""},
 		{"account,suspect,sar_filed\nK1,yes,no\nK2,yes,yes\n", scores{"north/K1": 1, "south/K2": 1}, 2, ""},
-		{"account,fraud\nK1,0\nK2,0.25\n", scores{"south/K2": 0.25}, 2, `"fraud"`},
-		{"account,is_fraud,age\n" + strings.Repeat("K2,1,3\n", 20_000) + "K1,0,4\n", scores{"south/K2": 1}, 2, `"is_fraud"`},
+		{"account,fraud\nK1,0\nK2,0.25\n", scores{"south/K2": 0.25}, 2, ""},
+		{"account,is_fraud,age\n" + strings.Repeat("K2,1,3\n", 20_000) + "K1,0,4\n", scores{"south/K2": 1}, 2, ""},
 
-		// Other columns of flags or numbers do not say who is a suspect.
-		{"account,active,name\nK1,0,Smith\nK2,1,Jones\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"active"`},
-		{"account,fraud_cases,age\nK1,0,3\nK2,2,4\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"fraud_cases"`},
-		{"account,label,age\nK1,smurf,3\nK2,mule,4\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"label"`},
+		// Scores outrank a verdict.
 		{"account,is_fraud,fraud_risk\nK1,0,0.25\n", scores{"north/K1": 0.25}, 1, ""},
-		{"account,is_fraud,is_mule\nK2,1,1\n", scores{"south/K2": 1}, 1, `"is_mule"`},
-		{"account,reported,age\nK1,2026-01-03,3\nK2,,4\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"reported"`},
-		{"account,suspect\nK1,Smith\nK2,Jones\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"suspect"`},
-		{"account,nov_fraud\nK1,0\nK2,1\n", scores{"south/K2": 1}, 2, `"nov_fraud"`},
-		{"account,label\nK1,mule\nK2,scam\n", scores{"north/K1": 1, "south/K2": 1}, 2, `"label"`},
 		{"account,initial_score,is_fraud\nK1,1,0\nK2,0,1\n", scores{"north/K1": 1}, 2, ""},
-		{"account,valid\nK1,0\nK2,1\n", scores{"south/K2": 1}, 2, `"valid"`},
 		{"account,is_fraud,score\nK1,0,0.25\n", scores{"north/K1": 0.25}, 1, ""},
 	} {
 		o := withScores(t, plainMap, "", c.list)
@@ -166,12 +158,12 @@ func TestRefusedScoreLists(t *testing.T) {
 		"K1,NaN\n":                   "list.csv:1: ",
 		"K1,High\n":                  "list.csv:1: ",
 		"account,risk\nK1,High\n":    "list.csv:2: ",
-		"account,active\nK1,false\n": "list.csv:2: ",
-		"account,is_mule,age\nK1,0,3\nK2,pending,4\n":         `list.csv:3: column "is_mule"`,
+		"account,active\nK1,false\n": `"active"`,
+		"account,is_mule,age\nK1,0,3\nK2,pending,4\n":         `"is_mule", "age"`,
 		"account,score\nK1,0\nK1,1\n":                         `list.csv:3: column "score": line 2 `,
 		"account,fraud\nK1,0\nK1,1\nK2,0.5\n":                 `list.csv:3 ("K1"): the column "fraud"`,
 		"account,risk\nK2,0.5\nK1,0\nK1,1\n":                  `list.csv:4: column "risk": line 3 `,
-		"account,not_fraud,age\nK1,0,3\nK2,1,4\n":             `list.csv:1: the column "not_fraud"`,
+		"account,not_fraud,age\nK1,0,3\nK2,1,4\n":             `list.csv:1: the columns "not_fraud"`,
 		"account,is_fraud,is_mule\nK1,0,1\nK2,1,0\n":          `"is_fraud" and "is_mule"`,
 		"account,score\nK1,0.5\nK2,\n":                        "list.csv:3: ",
 		"account,score\n,0.5\n":                               "list.csv:2: ",
@@ -181,15 +173,15 @@ func TestRefusedScoreLists(t *testing.T) {
 		"K1\n4.1E+17\n":                                       "list.csv:2: ",
 		"K8\nK9\n":                                            `list.csv:1 ("K8")`,
 		"nr,customer,score\n1,K8,1\n":                         `the column "nr"`,
-		"account,not_fraud\nK1,1\nK2,0\n":                     `list.csv:1: the column "not_fraud"`,
+		"account,not_fraud\nK1,1\nK2,0\n":                     `list.csv:1: the columns "not_fraud"`,
 		"account,suspect,high_risk\nK1,1,0\nK2,0,1\n":         `"suspect" and "high_risk"`,
-		"account,age,suspect\nK1,3,✓\nK2,4,\n":                `list.csv:2: column "suspect"`,
-		"account,age,is_fraud\nK1,3,Yes\nK2,4,No - cleared\n": `list.csv:3: column "is_fraud"`,
-		"not_fraud,customer\n0,K1\n1,K2\n":                    `list.csv:1: the column "not_fraud"`,
-		"account,fraud_free\nK1,1\nK2,0\n":                    `list.csv:1: the column "fraud_free"`,
+		"account,age,suspect\nK1,3,✓\nK2,4,\n":                `"age", "suspect"`,
+		"account,age,is_fraud\nK1,3,Yes\nK2,4,No - cleared\n": `"age", "is_fraud"`,
+		"not_fraud,customer\n0,K1\n1,K2\n":                    `list.csv:1: the columns "not_fraud"`,
+		"account,fraud_free\nK1,1\nK2,0\n":                    `list.csv:1: the columns "fraud_free"`,
 		"account,suspect,high_risk\nK1,1,0\nK2,1,1\n":         `"suspect" and "high_risk"`,
 		"account,flagged,is_fraud\nK1,1,0\nK2,1,1\n":          `"flagged" and "is_fraud"`,
-		"account,suspect\nK1,yes\nK2,✗\n":                     `list.csv:3: column "suspect"`,
+		"account,suspect\nK1,yes\nK2,✗\n":                     `"suspect"`,
 		"account,label\n" + strings.Repeat("K1,\n", 20_000):   `the column "label" is empty`,
 		"K4\n":                               "--banks",
 		"K1,K2,mallory\n":                    "list.csv:1: ",
@@ -225,11 +217,12 @@ func TestRowNumbersInScoreLists(t *testing.T) {
 		{"id,age,score\n1,7,1\n2,9,1\n", "1,1 2,1", `the ids under "id"`},
 		{"id,customer_id,score\n9,1,1\n7,2,1\n", "7,1 9,1", `"customer_id" matches accounts too`},
 		{"id,customer_id,score\n1,1,1\n2,2,1\n", "1,1 2,1", `the ids under "id"`},
-		{"alert_id,holder,probability\n501,Acme,0.5\n", "Acme,0.5", `the ids under "holder"`},
+		{"alert_id,holder,probability\n501,Acme,0.5\n", "", `"probability"`},
+		{"alert_id,holder,score\n501,Acme,0.5\n", "Acme,0.5", `the ids under "holder"`},
 		{"id,customer_no\n501,7\n577,9\n", "7,1 9,1", `the ids under "customer_no"`},
-		{"id,account_number\n1,7\n2,9\n", "7,1 9,1", `"id" are not used`},
-		{"index,account\n0,7\n1,9\n", "7,1 9,1", `"index" are not used`},
-		{"account,case_no\n7,501\n", "7,1", `"case_no" are not used`},
+		{"id,account_number\n1,7\n2,9\n", "7,1 9,1", ""},
+		{"index,account\n0,7\n1,9\n", "7,1 9,1", ""},
+		{"account,case_no\n7,501\n", "7,1", ""},
 		{"id,score\n1,0.5\n2,1\n", "1,0.5 2,1", ""},
 		{"id\n1\n2\n", "1,1 2,1", ""},
 	} {

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"fmt"
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
@@ -60,9 +61,8 @@ func (b *booker) examine(r *parsedRow) {
 	b.row.shapes.Add(&row)
 }
 
-// reportShapes logs a warning and adds a caveat for each unsupported table structure that was
-// detected, unless the mapping lists it under "dismiss".
-func (n *network) reportShapes(log Logger) {
+// doubtShapes records a doubt for each unsupported table structure that was detected.
+func (n *network) doubtShapes() {
 	var found []sniff.Finding
 	if n.branches.found.Rows > 0 && !n.branches.misattributed {
 		found = append(found, n.branches.found)
@@ -72,10 +72,7 @@ func (n *network) reportShapes(log Logger) {
 		l.shapes = sniff.Detectors{} // release the detectors' memory
 	}
 	for _, f := range found {
-		if slices.Contains(n.mapping.Dismiss, string(f.Shape)) {
-			continue
-		}
-		log.Warn("%s", f.Warning())
-		n.addCaveat(string(f.Shape), f.Summary())
+		detail := fmt.Sprintf("%s: %s (rows like it: at least %d); %s", f.Place, f.Example, f.Rows, f.Remedy())
+		n.addDoubt(Doubt{string(f.Shape), f.Summary(), detail, f.Place + ": " + f.Summary() + "; " + f.Remedy()})
 	}
 }

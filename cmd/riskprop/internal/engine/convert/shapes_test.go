@@ -22,37 +22,26 @@ func recipesIn(text string) (shapes []sniff.Shape) {
 	return slices.Compact(shapes)
 }
 
-// wantShape checks that shape is reported in a warning at place (file:line) and, if the run
-// succeeded, in a caveat. If place is empty, no shape may be reported.
+// wantShape checks that the table is refused for shape at place (file:line), and for no other
+// shape. If place is empty, no shape may be reported.
 func (o outcome) wantShape(t *testing.T, shape sniff.Shape, place string) {
 	t.Helper()
-	var want, caveats []sniff.Shape
+	var want []sniff.Shape
 	if place != "" {
 		want = append(want, shape)
 	}
-	if !slices.Equal(recipesIn(o.stderr), want) || (place != "" && !strings.Contains(o.stderr, "warning: "+place+":")) {
-		t.Errorf("want %s in %s, got\n%s", want, place, o.stderr)
-	}
-	if o.err != nil {
-		return
-	}
-	for _, c := range checkKept(t, "out/a").Caveats {
-		caveats = append(caveats, sniff.Shape(c.Kind))
-		if strings.Contains(c.Message, `"`) {
-			t.Errorf("a caveat quotes the table: %s", c.Message)
-		}
-	}
-	if !slices.Equal(caveats, want) {
-		t.Errorf("the caveats are %s, want %s", caveats, want)
+	cited := regexp.MustCompile(regexp.QuoteMeta(": "+place+": ") + ".*#" + string(shape)).MatchString(o.said())
+	if !slices.Equal(recipesIn(o.said()), want) || (place != "" && (o.err == nil || !cited)) {
+		t.Errorf("want %s in %s, got\n%s", want, place, o.said())
 	}
 }
 
-// shapeCase is a test case for shape detection. Its line field is the line that the warning must
-// cite, or 0 for no warning.
+// shapeCase is a test case for shape detection. Its line field is the line that the refusal must
+// cite, or 0 if the table does not have the shape.
 type shapeCase struct {
 	name, mapping, table string
 	line                 int
-	refused              bool
+	refused              bool // even if the shape is dismissed
 	draftDiffers         bool // --suggest, which does not see the mapping, gives the opposite result
 }
 
@@ -60,15 +49,27 @@ func runShapes(t *testing.T, shape sniff.Shape, cases []shapeCase) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			table := strings.NewReplacer("@A", nlA, "@B", nlB).Replace(lines(c.table))
-			o := prepare(t, lines("version: 1 / "+c.mapping), table)
-			if (o.err != nil) != c.refused {
-				t.Fatalf("%v\n%s", o.err, o.stderr)
-			}
+			mapping := lines("version: 1 / " + c.mapping)
+			o := prepare(t, mapping, table)
 			place := ""
 			if c.line > 0 {
 				place = fmt.Sprintf("t1.csv:%d", c.line)
 			}
 			o.wantShape(t, shape, place)
+			if c.line > 0 {
+				if !c.refused && caveatsDespiteDoubts(t) != string(shape) {
+					t.Errorf("want only the caveat %s", shape)
+				}
+				prepare(t, mapping+dismissAllBut(string(shape)), table).wantShape(t, shape, place)
+				o = prepare(t, mapping+dismiss(string(shape)), table)
+				o.wantShape(t, shape, "")
+			}
+			if (o.err != nil) != c.refused {
+				t.Fatal(o.said())
+			}
+			if o.err == nil && checkKept(t, "out/a").Caveats != nil {
+				t.Error("there are caveats")
+			}
 			draft := suggestFor(t, table).stdout
 			if slices.Contains(recipesIn(draft), shape) != (c.line > 0 != c.draftDiffers) {
 				t.Errorf("the draft is\n%s", draft)
@@ -147,7 +148,7 @@ func TestOppositeLegs(t *testing.T) {
 		{name: "refund", mapping: byID, table: h + "1,,-5,R1 / 1,,5,R1"},
 		{name: "free text", mapping: byName, table: h + "1,,-5,May 2026 / 2,,5,May 2026"},
 		{name: "other amounts", mapping: byName, table: h + "1,,-5,R1 / 2,,6,R1"},
-		{name: "line numbers", mapping: byName, table: h + "1,,-5,1" + strings.Repeat(" / 1,@B,1,", 12) + " / 2,,5,1"},
+		{name: "line numbers", mapping: byName, table: h + "1,,-5,1" + numbered(" / 1,@B,%d,", 12) + " / 2,,5,1"},
 		{name: "month", mapping: byName, table: h + "1,,-5,2026-11 / 2,,5,2026-11"},
 		{name: "reused before", mapping: byName, table: h + "3,,-7,FEES11 / 1,,-5,FEES11 / 2,,5,FEES11"},
 		{name: "reused after", mapping: byName, table: h + "1,,-5,FEES11 / 2,,5,FEES11 / 3,,-5,FEES11"},
@@ -156,7 +157,7 @@ func TestOppositeLegs(t *testing.T) {
 			"1,,-6,R2 / 2,,6,R2 / 1,,-1,R2 / 1,,-7,R3 / 2,,7,R3 / 1,,-1,R3"},
 		{name: "two pairs", mapping: byName, table: h + "1,,-5,R1 / 2,,5,R1 / 1,,-1,R1 / 3,,1,R1", line: 3},
 		{name: "beside a reused one", mapping: byName, line: 3,
-			table: h + "1,,-5,R1 / 2,,5,R1" + strings.Repeat(" / 3,,-7,FEES11", 20)},
+			table: h + "1,,-5,R1 / 2,,5,R1" + numbered(" / 3,,-%d,FEES11", 20)},
 		{name: "cash machine", mapping: allCash, table: "account,amount,ref / 1,-5,GA42 / 2,5,GA42",
 			draftDiffers: true},
 		{name: "taken for cash", mapping: allCash, line: 3,
@@ -219,7 +220,8 @@ func TestChangeFeeds(t *testing.T) {
 		{name: "time", mapping: m, table: feed("_sdc_deleted_at", "", "2026-10-02 10:00"), line: 3},
 		{name: "tombstone", mapping: m, table: feed("op", "I") + " / T1,,,,D", line: 3, refused: true},
 		{name: "skipped", mapping: m + " / skip: {op: D}", table: feed("op", "I", "D"), line: 3},
-		{name: "skipped flag", mapping: byID + " / skip: {deleted: 1}", table: feed("deleted", "0", "1"), line: 3},
+		{name: "skipped flag", mapping: byID + " / skip: {deleted: 1}", table: feed("deleted", "0", "1"), line: 3,
+			refused: true},
 		{name: "soft deletion", mapping: byID + " / skip: {deleted: 1}", draftDiffers: true,
 			table: feed("deleted", "0") + " / T2,@B,@A,5,1"},
 		{name: "only deletions", mapping: m, table: feed("payload.op", "D"), line: 2},
@@ -272,14 +274,11 @@ func TestShapesInParquet(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := prepare(t, lines("version: 1 / transactions: {source: from, destination: to, amount: amount}"), file.String())
-	o.wantSuccess(t)
 	o.wantShape(t, sniff.ChangeFeed, "t1.csv:3")
-	if !strings.Contains(o.stderr, `t1.csv:2 ("Pending: true")`) {
-		t.Errorf("the flag is not named: %s", o.stderr)
-	}
+	o.wantDoubts(t, "change-feeds, unbooked-rows", `t1.csv:2 ("Pending: true")`)
 }
 
-// Adding the suggested dismiss line to the mapping suppresses only that shape's warning and caveat.
+// Adding the suggested dismiss line to the mapping settles only that shape.
 func TestDismissShape(t *testing.T) {
 	mapping := lines("version: 1 / " + legsMap + "}")
 	table := lines("account,counterparty,amount,reference,op / 1,,-5,R1,I / 2,,5,R1,D")
@@ -294,5 +293,5 @@ func TestDismissShape(t *testing.T) {
 	o := prepare(t, mapping+all, table)
 	o.wantSuccess(t)
 	o.wantShape(t, "", "")
-	prepare(t, mapping+"dismiss: [cut-off]", table).wantProblem(t, "map.yaml:3:")
+	prepare(t, mapping+"dismiss: [cutoff]", table).wantProblem(t, "map.yaml:3:")
 }

@@ -30,6 +30,8 @@ type layout struct {
 	// Transaction ids are deduplicated within a system.
 	system int
 	shapes sniff.Detectors // detects unsupported table structures; used only in layouts[system]
+
+	statuses []*statusColumn
 }
 
 // layouts lists the table formats that a mapping defines.
@@ -60,6 +62,18 @@ func (l *layout) oneSided() bool {
 	return l.Transactions.Counterparty == "" && l.Transactions.Source == ""
 }
 
+// hasOneDirection reports whether a statement has several rows, but only debits or only credits.
+func (l *layout) hasOneDirection() bool {
+	return slices.Min(l.sides[:]) == 0 && slices.Max(l.sides[:]) > 1 && !l.oneSided()
+}
+
+// hasOnlyUnstatedCredits reports whether all rows of a statement count as credits, merely because
+// neither a column, nor a minus, nor the mapping states a direction.
+func (l *layout) hasOnlyUnstatedCredits() bool {
+	t := l.Transactions
+	return l.hasOneDirection() && l.sides[debited] == 0 && t.Direction+t.Debit+t.Source == "" && l.Negative == ""
+}
+
 // hasColumn reports whether any layout maps the given transaction column.
 func (all layouts) hasColumn(column int) bool {
 	return slices.ContainsFunc(all, func(l *layout) bool {
@@ -77,6 +91,12 @@ func (l *layout) open(file string) (*cursor, error) {
 	}
 	c := &cursor{Table: opened, layout: l, blanks: make(cellCache)}
 	c.Binding, err = columns.Bind(&l.Source, c.Header)
+	for field, name := range c.Header {
+		// A garbled name may be a missing column, or hide the currency of one that was found.
+		if invalid := tabular.CheckText(name); invalid != nil && (err != nil || slices.Contains(c.Fields, field)) {
+			err = withRemedy(invalid)
+		}
+	}
 	if err == nil && c.Patterns != nil && !columns.MatchesPath(c.Patterns, file) {
 		err = fmt.Errorf("the path does not match files: %s", ledger.QuoteAll(c.Patterns))
 	}
@@ -165,7 +185,9 @@ func (c *cursor) explain(err error) error {
 	bankless[columns.SourceBank] = ""
 	bankless[columns.DestinationBank] = ""
 	bankless[columns.CounterpartyBank] = ""
-	if name := preset.Fitting(c.Header); name != "" {
+	if errors.Is(err, tabular.ErrEncoding) {
+		hint = ""
+	} else if name := preset.Fitting(c.Header); name != "" {
 		hint = ", which fits --from " + name
 	} else if _, err := columns.Locate(c.Header, bankless); err == nil {
 		hint = "; without source_bank, destination_bank and counterparty_bank in the mapping, " +

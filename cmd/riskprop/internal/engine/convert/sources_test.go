@@ -63,6 +63,10 @@ func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o 
 
 // In each export, @A deposits 9400 in cash and has no other income.
 func TestDraftedSourcesCountCash(t *testing.T) {
+	const other = "Date,IBAN,Amount,Branch / 2026-11-24,@A,9400.00,North" // overlaps no day of tellerTable
+	sepaOn := func(day, amount string) string {
+		return strings.NewReplacer("-04,", "-"+day+",", "Amount", amount).Replace(sepaTable)
+	}
 	for name, f := range map[string]files{
 		"deposits": {"teller.csv": tellerTable},
 		"any name": {"b.csv": tellerTable},
@@ -76,15 +80,15 @@ func TestDraftedSourcesCountCash(t *testing.T) {
 		"two columns": {"x.csv": "Date,IBAN,Deposit,Withdrawal / 2026-11-23,@A,9400, / 2026-11-24,@A,,50"},
 		"reversal":    {"x.csv": "Date,IBAN,Amount,Reversal / 2026-11-23,@A,9450,0 / 2026-11-24,@A,50,1"},
 		"no header":   {"x.csv": "2026-11-23,@A,9400.00"},
-		"one header":  {"deposits.csv": tellerTable, "withdrawals.csv": tellerTable, "fees.csv": tellerTable},
+		"one header":  {"deposits.csv": tellerTable, "withdrawals.csv": tellerTable, "fees.csv": other},
 		"cards": {"1.csv": tellerTable,
 			"2.csv": "Date,IBAN,Amount,Merchant,MCC / 11/23/2026,@A,20.00,Shop,5411"},
 		"statement":  {"x1.csv": tellerTable, "x2.csv": "Date,IBAN,Amount,Counterparty / 2026-11-23,@A,-5,@B"},
 		"folders":    {"cash/export.csv": tellerTable, "cards/daily_feed.csv": tellerTable},
 		"partitions": {"cash/2026-11/part-0.csv": tellerTable, "cards/2026-11/part-0.csv": tellerTable},
-		"card names": {"kas.csv": tellerTable, "pinbetalingen.csv": tellerTable, "visa.csv": tellerTable},
+		"card names": {"kas.csv": tellerTable, "pinbetalingen.csv": tellerTable, "visa.csv": other},
 		"advances": {"cash.csv": tellerTable, "cash_advances.csv": tellerTable,
-			"Sparkasse_Karten.csv": tellerTable},
+			"Sparkasse_Karten.csv": other},
 		"hotel":        {"cash.csv": tellerTable, "cards.csv": "Date,IBAN,Type,Amount / 20261123,@A,Hotel deposit,70"},
 		"merchants":    {"cash.csv": tellerTable, "cards.csv": "Date,IBAN,Counterparty,Amount / 20261123,@A,Shop,70"},
 		"till account": {"kasse.csv": "Datum;Konto;Gegenkonto;Betrag / 23.11.2026;@A;1000;9400"},
@@ -113,9 +117,9 @@ func TestDraftedSourcesCountCash(t *testing.T) {
 		},
 		"months": {
 			"2026-11/teller.csv": tellerTable,
-			"2026-10/sepa.csv":   strings.Replace(sepaTable, "Amount", "Booked amount", 1),
-			"2026-09/sepa.csv":   strings.Replace(sepaTable, "Amount", "Amount,Note", 1) + ",x",
-			"2026-08/sepa.csv":   strings.Replace(sepaTable, "Amount", "Amount,Type", 1) + ",x",
+			"2026-10/sepa.csv":   sepaOn("05", "Booked amount"),
+			"2026-09/sepa.csv":   sepaOn("06", "Amount,Note") + ",x",
+			"2026-08/sepa.csv":   sepaOn("07", "Amount,Type") + ",x",
 			"2026-07/sepa.csv":   "Booking date;Payer IBAN;Payee IBAN;Amount / 24.11.2026;@A;@B;1,50",
 		},
 	} {
@@ -238,7 +242,7 @@ func TestJointAccountFundsCountedOnce(t *testing.T) {
 func TestAlarmsBySource(t *testing.T) {
 	t.Chdir(t.TempDir())
 	mapping := sepaMap + "sources:\n" + cashSource("atm", "Amount", "") + cashSource("atm", "Sum", "") +
-		cashSource("new", "Value", "")
+		cashSource("new", "Value", "") + allowRepeats
 	export := func(column string, rows int, amount string) files {
 		return files{"sepa.csv": sepaTable,
 			"atm.csv": "Date,IBAN," + column + strings.Repeat(" / 2026-11-23,@A,-"+amount, rows)}

@@ -131,7 +131,8 @@ func TestTotalsOfRandomExports(t *testing.T) {
 }
 
 func TestControlTotals(t *testing.T) {
-	const columns = "version: 1 / transactions: {account: f, counterparty: t, debit: d, credit: c}"
+	const columns = "version: 1 / transactions: {account: f, counterparty: t, debit: d, credit: c} / " +
+		allowRepeats
 	thirds := "f,t,d,c" + strings.Repeat(" / 1,2,,0.33333333", 300)
 	huge := "f,t,d,c" + strings.Repeat(" / 1,2,,900000000000000.01", 3)
 	for _, c := range []struct {

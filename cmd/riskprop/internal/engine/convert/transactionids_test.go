@@ -30,9 +30,9 @@ func TestTransactionIDs(t *testing.T) {
 		{name: "reversed", rows: "T,1,2,7,1.10.26, / T,1,2,-2,2.10.26, / T,1,2,-2,2.10.26,", want: once},
 		{name: "pending", mapping: skip, rows: "T,1,2,6,,pending / T,1,2,5,1.10.26,", want: once},
 		{name: "cancelled", mapping: skip, rows: "T,1,2,5,1.10.26, / T,1,2,5,,cancelled", want: once,
-			warning: "t1.csv:2, filtered out in t1.csv:3"},
+			doubts: "cancelled-versions", problem: "t1.csv:2, filtered out in t1.csv:3"},
 		{name: "cancelled above", mapping: skip, rows: "T,1,2,5,,cancelled / T,1,2,5,1.10.26,", want: once,
-			warning: "t1.csv:3, filtered out in t1.csv:2"},
+			doubts: "cancelled-versions", problem: "t1.csv:3, filtered out in t1.csv:2"},
 	})
 	runExamples(t, strings.Replace(idMap, "id: id", "id: [id, note]", 1), idHeader, []example{
 		{name: "batch", rows: two("B", "B") + " / " + two("B", "B"), want: twice},
@@ -66,13 +66,15 @@ func TestOverlappingExtracts(t *testing.T) {
 
 func TestIDsBelongToTheirSource(t *testing.T) {
 	for name, sum := range map[string]string{"cards": "10", columns.MainSource: "5"} {
-		o := prepare(t, lines("version: 1 / "+idMap+" / sources: / - name: "+name+" /   time: {layout: DD.MM.YY}"+
-			" /   transactions: {id: ref, source: payer, destination: payee, amount: sum, time: day}"),
-			lines(idHeader+" / T,1,2,5,1.10.26,"), lines("ref,payer,payee,sum,day / T,1,2,5,1.10.26"))
-		o.wantSuccess(t)
-		if strings.Contains(o.stderr, "t2.csv:2, also in t1.csv:2") != (name == "cards") {
-			t.Errorf("%s: %s", name, o.stderr)
+		mapping := lines("version: 1 / " + idMap + " / sources: / - name: " + name + " /   time: {layout: DD.MM.YY}" +
+			" /   transactions: {id: ref, source: payer, destination: payee, amount: sum, time: day}")
+		tables := []string{lines(idHeader + " / T,1,2,5,1.10.26,"), lines("ref,payer,payee,sum,day / T,1,2,5,1.10.26")}
+		if name == "cards" {
+			const doubts = "overlapping-files, overlapping-sources"
+			prepare(t, mapping, tables...).wantDoubts(t, doubts, "t2.csv:2, also in t1.csv:2")
+			mapping += dismiss(doubts)
 		}
+		prepare(t, mapping, tables...).wantSilence(t)
 		wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,"+sum+",0,\n")
 	}
 }

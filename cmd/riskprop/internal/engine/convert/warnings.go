@@ -54,14 +54,9 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 			count, ledger.Quote(a.id), human.Printable(n.banks.names[a.bank]))
 	}
 	out.warnOfPeriods(n, sums)
-	if n.exportedTwice() {
-		out.warn("two files list the same payments, possibly with other amounts: %s; they count twice, so "+
-			"move an outdated file out of the export, or map transactions.id if extracts overlap and a payment "+
-			"has the same id in each", n.duplicates.copies.copied.first)
-	}
 	out.warnOfRows(n.findings, n.duplicates, &n.journal.netter)
 	for _, l := range n.layouts {
-		out.warnOfLayout(l, n.mapping.Sources != nil)
+		out.warnOfLayout(l, n.ofSource(l))
 	}
 	out.warnOfCodes(n.banks, n.accounts, n.month != "")
 	out.warnOfOddIDs(n.banks, n.accounts)
@@ -191,28 +186,16 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 		what, remedy string
 	}{
 		{d.identical, twice, "they are included, so check that nothing was exported twice"},
-		{d.overlaps, "files with the same payments or cash deposits as another file for a whole day",
-			"they count twice, so map transactions.id if extracts overlap, or skip the rows in one source"},
-		{f.unconverted, "amount columns whose file or folder is named after another currency",
-			"they are not converted, so give each currency a source with the keys files and currency"},
 		{d.withoutID, "rows without a transaction id", "duplicates among them are not removed"},
-		{d.inTwoSources, "payments that two sources list with the same id",
-			"they count twice, so give both sources the same name if they are the same payments"},
-		{d.partlyFiltered, "payments with another version that the only or skip filter excludes",
-			"they are included, so remove the remaining row if the excluded one cancels it"},
 		{f.withoutHolder, "rows in which neither payer nor payee is the statement's account",
 			"that account replaces the payer of a debit and the payee of a credit, so check transactions.account"},
 		{f.returns, "credits that name another payee, and debits that name another payer",
 			"that party is treated as the counterparty, so mark returned payments under reversals"},
 		{f.undirected, "rows whose parties do not show the direction",
 			"they count as credits, so map transactions.direction, or set negative: debit if debits are negative"},
-		{f.unbooked, "rows whose status says that they were not booked",
-			"they are included unless you list that status under skip"},
-		{f.reversedStatus, "rows whose status says that they were reversed",
-			"they count as payments unless you list that status under skip, " +
-				"or under reversals if they undo other rows"},
-		{f.unmarkedReversals, "rows whose kind suggests a reversal",
-			"they count as payments unless you list that kind under reversals"},
+		{f.uncounted, "rows that are no payments of the period, and whose status says unbooked or reversed",
+			"as reversals, withdrawals or rows of the margin they are still used, unless you list that status under skip"},
+		{f.roundedAway, "amounts that are rounded to 0", scaleAmounts},
 		{netted.unmatched, "reversals that exceed the earlier payments between their accounts",
 			fmt.Sprintf("the excess of %.2f is ignored; if a minus marks a debit, set negative: debit",
 				netted.unmatchedMoney)},
@@ -251,18 +234,13 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 }
 
 // warnOfLayout warns if all rows of l have the same direction or the same suspicious time of day.
-// If the mapping declares no sources (isSource is false), it also warns if rows name only one
-// account.
-func (out *notes) warnOfLayout(l *layout, isSource bool) {
-	of := ""
-	if isSource {
-		of = " of the source " + ledger.Quote(l.Name)
-	}
-	if slices.Min(l.sides[:]) == 0 && slices.Max(l.sides[:]) > 1 && !l.oneSided() {
+// of names l's source. If the mapping declares none, it also warns if rows name only one account.
+func (out *notes) warnOfLayout(l *layout, of string) {
+	if l.hasOneDirection() && !l.hasOnlyUnstatedCredits() {
 		out.warn("all rows%s have the same direction: if a column distinguishes debits from credits, "+
 			"map it as transactions.direction, and list its values under direction.debit and direction.credit", of)
 	}
-	if l.oneSided() && !isSource {
+	if l.oneSided() && of == "" {
 		out.warn("each row has only one account, so risk cannot spread: " +
 			"map transactions.source and .destination if the table has payer and payee, " +
 			"or transactions.counterparty if it is a statement")

@@ -59,15 +59,6 @@ type Table struct {
 	sheets     []string       // worksheets that may contain rows of the table
 	progress   func() (done, all int)
 	closers    []io.Closer
-
-	file    *os.File // file and options are the arguments with which Reread opens the table again
-	options Options
-}
-
-// fileContent is an open file, or a second view of one.
-type fileContent interface {
-	io.ReadSeeker
-	io.ReaderAt
 }
 
 // Open opens the file at path and reads its header. Each key=value folder in path becomes a
@@ -77,28 +68,9 @@ func Open(path string, o Options) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newTable(file, file, o, file)
-}
-
-// Reread returns a second Table that reads t's file from the start, without moving t. The caller
-// must close it before t. Reread fails for a pipe.
-func (t *Table) Reread() (*Table, error) {
-	info, err := t.file.Stat()
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s cannot be read twice", t.file.Name())
-	}
-	return newTable(t.file, io.NewSectionReader(t.file, 0, info.Size()), t.options)
-}
-
-// newTable reads the header from content, which belongs to file. Closing the table closes closers,
-// and so does an error.
-func newTable(file *os.File, content fileContent, o Options, closers ...io.Closer) (*Table, error) {
-	t := &Table{file: file, options: o, closers: closers, progress: func() (int, int) { return position(file) }}
-	keys, values := partitions(file.Name())
-	if err := t.open(file.Name(), content, o.withColumns(keys)); err != nil {
+	t := &Table{closers: []io.Closer{file}, progress: func() (int, int) { return position(file) }}
+	keys, values := partitions(path)
+	if err := t.open(path, file, o.withColumns(keys)); err != nil {
 		return nil, errors.Join(err, t.Close())
 	}
 	t.Header = slices.Clone(t.Reader.Header)
@@ -131,6 +103,16 @@ func (t *Table) Next() error {
 	return nil
 }
 
+// Peek is like [tabular.Reader.Peek], but each row has as many cells as t.Header.
+func (t *Table) Peek(limit int) (rows [][]string) {
+	for _, cells := range t.Reader.Peek(limit) {
+		row := make([]string, len(t.Reader.Header), len(t.Header))
+		copy(row, cells)
+		rows = append(rows, append(row, t.partition...))
+	}
+	return rows
+}
+
 // Number is like [tabular.Reader.Number], but also accepts partition columns. For a numeric
 // worksheet cell, the currency comes from its number format.
 func (t *Table) Number(field int) (tabular.Number, error) {
@@ -155,7 +137,7 @@ func (t *Table) Notes() warning.List {
 	return notes
 }
 
-func (t *Table) open(name string, file fileContent, o Options) error {
+func (t *Table) open(name string, file *os.File, o Options) error {
 	content, start, err := t.unpack(file)
 	switch {
 	case err != nil:
@@ -188,7 +170,7 @@ func (t *Table) open(name string, file fileContent, o Options) error {
 }
 
 // randomAccess returns the file itself or, if it is compressed or a pipe, its content in memory.
-func randomAccess(file fileContent, content io.Reader, start []byte) (*io.SectionReader, error) {
+func randomAccess(file *os.File, content io.Reader, start []byte) (*io.SectionReader, error) {
 	const limit = 32 << 20
 	magic := make([]byte, 4)
 	if _, err := file.ReadAt(magic, 0); err == nil && bytes.HasPrefix(start, magic) {

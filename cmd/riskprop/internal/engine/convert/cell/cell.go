@@ -26,11 +26,12 @@ func IsCurrency(text string) bool {
 }
 
 var (
-	namesStatus = Matcher(
-		`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|^(info|[eé]tat|reply|response|result)$`)
+	// An accented letter may be an invalid byte, since an unused column may have any encoding.
+	namesStatus = Matcher(`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|` +
+		`^(info|[eé\x{fffd}]tat|reply|response|result)$`)
 	namesOtherSubject = Matcher(`alert|review|case|investig|screen|sanction|fraud|compliance|risk|monitor|audit|` +
 		`kyc|aml|[ce]dd|^sar|^pep|verif|approval|dispute|chargeback|refund|recon|match|report|notif|sync|export|` +
-		`acc(oun)?t($|[^r])|konto|rekening|compte|customer|client|kunde|user|payer|payee|sender|receiver|benefic|pruf`)
+		`acc(oun)?t($|[^r])|konto|rekening|compte|customer|client|kunde|user|payer|payee|sender|receiver|benefic|pru?f`)
 )
 
 // IsStatusHeader reports whether a column name suggests the status of a payment, rather than the
@@ -68,7 +69,7 @@ func IsPending(status string) bool {
 }
 
 // IsReversal reports whether a transaction kind or status suggests a reversal.
-var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
+var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue|\x{fffd})ck(buchung|last|[ü\x{fffd}]berw)|` +
 	`terugboek|extourne|annulation`)
 
 var (

@@ -31,10 +31,11 @@ func flagMatcher(words string) func(string) bool {
 		`(txn?|transaction|payment|version|record)?(fla?g|ind(icator)?|yn)?$`)
 }
 
+// An accented letter is optional in these patterns, since Fold drops it if it is not UTF-8.
 var (
 	namesPending = flagMatcher(`pending|pdng|provisional|unposted|vorgemerkt|voorlopig|enattente`)
-	namesRefused = flagMatcher(`rejected|failed|declined|refused|cancell?ed|void(ed)?|abgelehnt|geweigerd|rejete`)
-	namesBooked  = flagMatcher(`booked|posted|settled|executed|completed?|success(ful)?|gebucht|geboekt|comptabilise`)
+	namesRefused = flagMatcher(`rejected|failed|declined|refused|cancell?ed|void(ed)?|abgelehnt|geweigerd|rejete?`)
+	namesBooked  = flagMatcher(`booked|posted|settled|executed|completed?|success(ful)?|gebucht|geboekt|comptabilise?`)
 )
 
 // StatusFlags returns the columns whose names suggest a status flag, such as pending or is_booked.

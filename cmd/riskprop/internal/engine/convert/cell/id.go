@@ -1,6 +1,7 @@
 package cell
 
 import (
+	"slices"
 	"strings"
 
 	"riskprop/party/ledger"
@@ -41,6 +42,19 @@ func IsGroupedNumber(text string) bool {
 		digits++
 	}
 	return digits > 0 && digits < 4 && hasDigitGroups(text)
+}
+
+// hasMask matches stars or dots beside digits, and a run of X. A pseudonym may contain such a run
+// by chance, so it counts only in an id that otherwise looks like a number or an IBAN.
+var hasMask = Matcher(`[*#•●]{2}[ -]?\d|\d[ -]?[*#•●]{2}|(^\*|\.\.\.|…)\d+$|^(XXX|xxx)[ -]?\d+$|` +
+	`^[A-Z]{2}[A-Z\d ]*X{6}[A-Z\d ]*$|` +
+	`(^|[ -])([A-Z]{2}(\d\d[A-Z]{4})?)?[\d -]*(XXX[ -]?X|xxx[ -]?x)[Xx\d -]*$`)
+
+// IsMasked reports whether part of id was hidden, as in ******4437, or lost to a wrong encoding.
+func IsMasked(id string) bool {
+	has := func(text string) bool { return strings.Contains(id, text) }
+	mayBeMasked := slices.ContainsFunc([]string{"*", "##", "XXX", "xxx", "...", "•", "●", "…"}, has) // avoids the regexp
+	return has("\ufffd") || (mayBeMasked && strings.ContainsAny(id, "0123456789") && hasMask(id))
 }
 
 // NormalAccountID normalizes an account id for comparison.

@@ -32,7 +32,7 @@ var (
 		`metadataaction|rowkind`)
 	namesDeleted = cell.Matcher(`^(ist?|was|marked|soft|logical|row|rec(ord)?|txn?|trans(action)?|payment|entry|` +
 		`source|dwh?|etl|meta(data)?|(ab)?cdc|sdc|fivetran|hevo|hoodie|peerdb|snowflake|flag)*` +
-		`(del|deleted?|deletion|removed|tombstone|geloe?scht|loe?sch|verwijderd|supprimee?)` +
+		`(del|deleted?|deletion|removed|tombstone|gelo?e?scht|loe?sch|verwijderd|supprimee?)` +
 		`(fla?g|ind(icator)?|yn|at|on|date|time|ts|kennzeichen|kz)?$`)
 )
 

@@ -1,33 +1,24 @@
 package sniff
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
-	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/ledger/tabular"
 )
 
-// suspicionWords matches the words that suggest a suspect wherever they occur in a column's name.
-const suspicionWords = `fraud(e|ulent|ster)?|launder(er|ing)?|suspect(ed)?|suspici(ous|on)|mule|illicit|` +
-	`phish(er|ing)?|scam(mer)?|malicious|criminal|(black|block|watch)list(ed)?|sanctioned|flagged|` +
-	`verdae?cht(ig)?|betrug|geldwae?sche|witwas(sen|ser)|blanchiment`
-
 // These functions test column names that tabular.Fold has normalized.
 var (
-	// namesSuspicion matches names in which a set flag counts against the account. It is either a
-	// verdict, such as is_fraud, or a fact, such as sanctioned.
-	namesSuspicion = cell.Matcher(`^(is|ist|has|was)?(known|confirmed|aml)?(money)?(` + suspicionWords +
-		`|sar|str|aml|bad|hit|alert(ed)?|reported)(account|filed)?(fla?g|ind(icator)?|label|status|yn)?$|` +
-		`^(label|flag|target|class)$`)
-	// namesFact matches the facts among these names. An account can be a suspect without them.
-	namesFact = cell.Matcher(`criminal|(black|block|watch)list|sanctioned|hit|alert|reported|filed`)
-	// mentionsSuspicion also matches names whose meaning is unclear, such as fraud_checked.
-	mentionsSuspicion = cell.Matcher(suspicionWords + `|^(is|has)?(not?)?sar|^label`)
-	// deniesSuspicion matches names in which a set flag clears the account, such as not_fraud.
-	deniesSuspicion = cell.Matcher(`(not?|non|un|keine?|geen)(` + suspicionWords + `|sar)|free$`)
+	// namesVerdict matches names that judge the account, such as is_fraud. It omits facts such as
+	// "sanctioned", since an account can be a suspect without them.
+	namesVerdict = cell.Matcher(`^(is|ist|has|was)?(known|confirmed|aml)?(money)?` +
+		`(fraud(e|ulent|ster)?|launder(er|ing)?|suspect(ed)?|suspici(ous|on)|mule|illicit|phish(er|ing)?|scam(mer)?|` +
+		`malicious|flagged|verdae?cht(ig)?|betrug|geldwae?sche|witwas(sen|ser)|blanchiment|sar|str|aml|bad)` +
+		`(account)?(fla?g|ind(icator)?|label|status|yn)?$|^(label|flag|target|class)$`)
 
 	// namesRowNumber also matches "#", which folds to the empty string.
 	namesRowNumber = cell.Matcher(`^((row|line|seq|s|sr)(no|nr|num|number)?|index|idx|rowid|unnamed0|)$`)
@@ -37,30 +28,23 @@ var (
 
 var isDigits = cell.Matcher(`^\d+$`)
 
-// listColumn is a named column of a list of suspects or scores, with a sample of its values.
+// listColumn is a column of a list of suspects or scores, with a sample of its values.
 type listColumn struct {
-	field        int
-	name, folded string   // header name, as written and as normalized by tabular.Fold
-	values       []string // value in each sampled row; never empty
-	partial      bool     // the list may have more rows than the sample
+	field   int
+	name    string   // header name, or the position as in "column 3" if there is none
+	folded  string   // header name, normalized by tabular.Fold
+	values  []string // value in each sampled row; never empty
+	isSpare bool     // the column has no name or, in a list without a header, no first value
 }
 
-// sampleList returns the named columns of t, with the values of its current row and of the rows
-// that follow. It does not advance t.
-func sampleList(t *tables.Table) (list []*listColumn) {
-	rows, more := t.Peek(sampleRows)
-	for field, name := range t.Header {
-		if name == "" {
-			continue
-		}
-		c := &listColumn{field, name, tabular.Fold(name), []string{t.Row[field]}, more}
+// sampleList returns the columns of a table with the given header and first rows.
+func sampleList(header []string, rows [][]string, headerless bool) (list []*listColumn) {
+	for field, name := range header {
+		c := &listColumn{field: field, name: cmp.Or(name, fmt.Sprintf("column %d", field+1)), folded: tabular.Fold(name)}
 		for _, row := range rows {
-			if field < len(row) {
-				c.values = append(c.values, row[field])
-			} else if field < len(t.Reader.Header) { // a worksheet omits trailing empty cells
-				c.values = append(c.values, "")
-			}
+			c.values = append(c.values, row[field])
 		}
+		c.isSpare = name == "" || (headerless && c.values[0] == "")
 		list = append(list, c)
 	}
 	return list
@@ -130,44 +114,36 @@ func (c *listColumn) rivals(id *listColumn, isAccount func(string) bool) bool {
 	return 2*len(slices.Compact(accounts)) > len(c.values)
 }
 
-// isVerdict reports whether c's name judges the account, as is_fraud and not_fraud do, rather than
-// state a fact about it or merely mention a suspicion.
-func (c *listColumn) isVerdict() bool {
-	return (namesSuspicion(c.folded) || deniesSuspicion(c.folded)) && !namesFact(c.folded)
+func (c *listColumn) isVerdict() bool { return namesVerdict(c.folded) }
+
+// harmlessValues returns the test that every value of c must pass for the column to be ignored. It
+// returns nil if the sample shows that c may clear an account.
+func (c *listColumn) harmlessValues() func(string) bool {
+	isIndex := c.field == 0 && c.folded == "" // data frames write their row numbers there
+	switch {
+	case c.folded == "name", c.folded == "address":
+		return anyText
+	case c.all(isEmpty):
+		return isEmpty
+	case c.all(IsMoment):
+		return IsMoment
+	case c.all(isCode) && !c.countsRows(): // even under a name such as status_id
+		return nil
+	case c.all(isDigits) && (isIndex || (c.isKey() && !c.isSpare)):
+		return isDigits
+	}
+	return nil
 }
 
-// marksSuspects reports whether c says which of the listed accounts are suspects.
-func (c *listColumn) marksSuspects() bool { return namesSuspicion(c.folded) && c.clearsSome() }
-
-// flagsSuspicion reports whether c holds flags that concern a suspicion, whatever they mean, and
-// even if all are set.
-func (c *listColumn) flagsSuspicion() bool {
-	return (namesSuspicion(c.folded) || mentionsSuspicion(c.folded)) && c.all(isMark) && !c.all(isBlank)
-}
-
-// mayMarkSuspects reports whether ignoring c could turn accounts that it clears into suspects.
-func (c *listColumn) mayMarkSuspects() bool { return c.flagsSuspicion() && c.clearsSome() }
-
-// clearsSome reports whether c, read as labels, may clear an account. It does if it has a value
-// such as 0 or "no", or only marks, unless they all agree and the sample is complete.
-func (c *listColumn) clearsSome() bool {
-	isNegative := func(text string) bool { return !isBlank(text) && tabular.ClassifyLabel(text) == tabular.Negative }
-	isLikeFirst := func(text string) bool { return text == c.values[0] || (isBlank(text) && isBlank(c.values[0])) }
-	agree := c.all(isLikeFirst) || c.all(statesSuspicion)
-	return slices.ContainsFunc(c.values, isNegative) || (c.all(isMark) && (c.partial || !agree))
-}
-
-// statesSuspicion reports whether text is a label such as 1, "yes" or "scam".
-func statesSuspicion(text string) bool {
-	return tabular.ClassifyLabel(text) == tabular.Positive || namesSuspicion(tabular.Fold(text))
-}
-
-// isMark reports whether text looks like a cell in a column of flags. That includes an empty cell,
-// and forms that the reader of the list refuses, such as a tick or "Yes - confirmed".
+// isMark reports whether text says yes or no. An empty cell says no.
 func isMark(text string) bool {
-	word, _, _ := strings.Cut(text, " ")
-	return statesSuspicion(text) || tabular.ClassifyLabel(text) == tabular.Negative || isFlag(word) ||
-		tabular.Fold(text) == ""
+	label := tabular.ClassifyLabel(text)
+	return label == tabular.Positive || label == tabular.Negative
 }
+
+// isCode reports whether text is a single character, which is too short for a key.
+func isCode(text string) bool { return len(text) == 1 }
+
+func isEmpty(text string) bool { return text == "" }
 
 func isBlank(text string) bool { return text == "" || tabular.IsPlaceholder(text) }

@@ -32,6 +32,8 @@ type profile struct {
 	typed  bool   // the cells are numbers or dates, not text
 	taken  bool   // the column is reserved or already has a role
 	key    string // mapping key that the draft assigned to the column
+
+	garbledAt string // file and line of the first value that is not valid text
 }
 
 // sample holds the first rows of the files that share a layout.
@@ -41,6 +43,7 @@ type sample struct {
 	columns   []*profile
 	header    []string
 	delimiter rune
+	encoding  string // as named by the user; empty for UTF-8
 	form      string // delimiter and date separator; see formOf
 	rows      int
 	partial   bool  // the tables have more rows than the sample
@@ -48,14 +51,18 @@ type sample struct {
 	readErr   error // error from the first unreadable row
 }
 
+var errGarbled = fmt.Errorf("%w, or name its encoding, as in riskprop prepare --suggest --encoding windows-1252",
+	tabular.ErrEncoding)
+
 // readSamples returns one sample per layout, so a table split across files yields a single sample.
 // Files without a counterparty column are sampled separately if their names suggest different
 // contents, such as cash and cards.
-func readSamples(paths []string) ([]*sample, error) {
+func readSamples(paths []string, encoding string) ([]*sample, error) {
 	var samples []*sample
 	general := generalPatterns(paths)
 	for i, path := range paths {
 		t, err := tables.Open(path, tables.Options{Options: tabular.Options{
+			Encoding: encoding,
 			IsHeader: func(row []string) bool {
 				if tabular.LooksLikeData(row) {
 					return false
@@ -75,6 +82,9 @@ func readSamples(paths []string) ([]*sample, error) {
 		if err != nil {
 			return nil, err
 		}
+		if tabular.CheckText(t.Header...) != nil { // columns are chosen by name, so every name is used
+			return nil, errors.Join(fmt.Errorf("%s:%d: %w", path, t.HeaderLine, errGarbled), t.Close())
+		}
 		t.Use()
 		t.Keys()
 		first := t.Next()
@@ -89,6 +99,7 @@ func readSamples(paths []string) ([]*sample, error) {
 		if at < 0 {
 			at = len(samples)
 			samples = append(samples, newSample(t))
+			samples[at].encoding = encoding
 		}
 		samples[at].paths = append(samples[at].paths, path)
 		samples[at].general = append(samples[at].general, general[i])
@@ -158,6 +169,9 @@ func (s *sample) add(r *tables.Table) {
 	for i, text := range r.Row {
 		c := s.columns[i]
 		c.cells = append(c.cells, "")
+		if c.garbledAt == "" && r.Format == tables.CSV && tabular.CheckText(text) != nil {
+			c.garbledAt = fmt.Sprintf("%s:%d", r.Name, r.Line)
+		}
 		if text != "" && len(text) <= ledger.MaxID && !tabular.IsPlaceholder(text) {
 			text = strings.Clone(text)
 			c.cells[s.rows] = text
@@ -332,6 +346,14 @@ func anyText(string) bool { return true }
 
 var isDate = cell.Matcher(`^(\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|\d{4}-\d\d-\d\dT|(19|20)\d\d[01]\d[0-3]\d$|` +
 	`\d\d?[-. ]*\pL{3,9}[-. ]*\d\d(\d\d)?\b|\pL{3,9} \d\d?, \d{4})`)
+
+// hasNoRemark matches a date or time without other words than the month and the time zone.
+var hasNoRemark = cell.Matcher(`^(\d*[-. ]*\pL{3,9}[-. ]*)?\d[-\d ./:,+T]*(Z|[AP]M|UTC|GMT|CES?T)?$`)
+
+// IsMoment reports whether text is a date or a time, and nothing else.
+func IsMoment(text string) bool {
+	return hasNoRemark(text) && (isDate(text) || isUnix(text) || (cell.IsTimeOfDay(text) && strings.Contains(text, ":")))
+}
 
 func isUnix(text string) bool   { return cell.NumericLayout(text) == "unix" }
 func isSerial(text string) bool { return cell.NumericLayout(text) == "serial" }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
-	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -23,73 +22,86 @@ func ScoreListOptions(isAccount func(string) bool) tabular.Options {
 		return slices.ContainsFunc(row, isColumnName) && !slices.ContainsFunc(row, isAccount) &&
 			!tabular.LooksLikeData(row)
 	}
-	return tabular.Options{IsHeader: isHeader, Headerless: func(row []string) bool {
-		return !isHeader(row) && (slices.ContainsFunc(row, isAccount) || slices.ContainsFunc(row, hasDigit))
+	hasAccount := func(row []string) bool { return slices.ContainsFunc(row, isAccount) }
+	return tabular.Options{IsHeader: isHeader, IsNoTitle: hasAccount, Headerless: func(row []string) bool {
+		return !isHeader(row) && (hasAccount(row) || slices.ContainsFunc(row, hasDigit))
 	}}
 }
 
 // NamesScore reports whether a column name suggests a score.
 func NamesScore(name string) bool { return scoreRole.fits(tabular.Fold(name)) }
 
+// ChooseColumn is the remedy for a list in which it is unclear who is a suspect.
+const ChooseColumn = "pass --score-column NAME if a column marks the suspects or has the scores, " +
+	"or --score-column none if every listed account is a suspect"
+
 // ScoreListLayout describes the columns of a list of suspects or scores.
 type ScoreListLayout struct {
 	// Fields holds the field of [columns.ListID], [columns.ListBank] and [columns.ListScore]. A
 	// missing column has the index -1.
-	Fields  []int
-	Flags   bool     // the score column marks the suspects with values such as 1 and 0, or yes and no
-	Guesses []string // a description of each choice that the header does not confirm
+	Fields []int
+	Flags  bool   // the score column marks the suspects with values such as 1 and 0, or yes and no
+	Guess  string // describes the id column if the header does not confirm it
 	// MayBeFlags is set if the score column's name does not say that it holds scores. If it has only
 	// 0 and 1, it then marks the suspects.
 	MayBeFlags bool
+
+	ignored []ignoredColumn
+}
+
+// ignoredColumn is a column that cannot clear an account as long as its values pass a test.
+type ignoredColumn struct {
+	*listColumn
+	isHarmless func(string) bool
+}
+
+// IgnoredFields returns the fields that [ScoreListLayout.CheckRow] examines.
+func (l *ScoreListLayout) IgnoredFields() (fields []int) {
+	for _, c := range l.ignored {
+		fields = append(fields, c.field)
+	}
+	return fields
+}
+
+// CheckRow returns an error if row may clear its account in a column that the sample let pass as
+// harmless. Each column is reported once.
+func (l *ScoreListLayout) CheckRow(row []string) error {
+	at := slices.IndexFunc(l.ignored, func(c ignoredColumn) bool { return !c.isHarmless(row[c.field]) })
+	if at < 0 {
+		return nil
+	}
+	name := l.ignored[at].name
+	l.ignored = slices.Delete(l.ignored, at, at+1)
+	return undecided(name)
+}
+
+func undecided(names ...string) error {
+	return fmt.Errorf("the columns %s may say who is a suspect: %s", ledger.QuoteAll(names), ChooseColumn)
 }
 
 // Accounts describes the accounts of the payments that a list refers to.
 type Accounts struct {
 	Has, HasBank func(cell string) bool // report whether cell identifies an account, or a bank
-	// MostAreListed reports whether the whole list names too many of the accounts for all to be
-	// suspects. fields is like [ScoreListLayout.Fields].
-	MostAreListed func(fields []int) bool
 }
 
-// DescribeScoreList locates the columns of a list of suspects or scores. t must be at its first
-// row, and stays there.
+// DescribeScoreList locates the columns of a list of suspects or scores, given its header and
+// first rows. choice is the user's name for the score column, "none" if there is none, or empty.
 //
-// Flags such as "sanctioned" select the suspects in a table of all customers, but only describe
-// them in a list of suspects. The name cannot tell the two apart, so the list's size decides.
-func DescribeScoreList(t *tables.Table, accounts Accounts) (ScoreListLayout, error) {
-	sample := sampleList(t)
-	layout, err := describeColumns(t, sample, accounts, true)
-	dependsOnSize := func(c *listColumn) bool { return !c.isVerdict() && (c.marksSuspects() || c.flagsSuspicion()) }
-	if slices.ContainsFunc(sample, dependsOnSize) && !accounts.MostAreListed(layout.Fields) {
-		return describeColumns(t, sample, accounts, false)
+// Without a choice, the score column must be named as a score or a verdict. If none is, the list is
+// refused unless its further columns cannot clear an account. The other columns are chosen by name
+// if possible. Otherwise the bank is recognized by its value, and the id is the first that remains.
+func DescribeScoreList(header []string, rows [][]string, accounts Accounts, choice string) (ScoreListLayout, error) {
+	l := &listSniffer{headerless: header[0] == "column 1"}
+	l.free = sampleList(header, rows, l.headerless)
+	several := len(header) > 1
+	if choice != "" && choice != "none" {
+		l.takeChoice(header, choice)
 	}
-	return layout, err
-}
-
-// describeColumns assigns roles to the columns of t in sample. listsMost says that t names most of
-// the accounts.
-//
-// Columns are chosen by name if possible. Otherwise the bank is recognized by its value, the id is
-// the first remaining column, and the score is the only one that remains after that.
-func describeColumns(t *tables.Table, sample []*listColumn, accounts Accounts,
-	listsMost bool) (ScoreListLayout, error) {
-	l := &listSniffer{free: slices.Clone(sample), headerless: t.Header[0] == "column 1", listsMost: listsMost}
-	if l.headerless { // drop the field left by a leading or trailing delimiter
-		l.free = slices.DeleteFunc(l.free, func(c *listColumn) bool { return c.values[0] == "" })
+	l.assign(columns.ListID, func(c *listColumn) bool { return c.folded == "account" })
+	l.assign(columns.ListBank, func(c *listColumn) bool { return c.folded == "bank" })
+	if choice == "" && several {
+		l.assignScores()
 	}
-	documented := []string{columns.ListID: "account", columns.ListBank: "bank", columns.ListScore: "score"}
-	for column, want := range documented {
-		l.assign(column, func(c *listColumn) bool { return c.folded == want })
-	}
-	several := len(t.Header) > 1
-	l.assign(columns.ListScore, func(c *listColumn) bool { return c.folded == "riskscore" })
-	// Flags such as high_risk do not outrank flags of suspicion, so a list with both is refused.
-	hasRiskFlags := slices.ContainsFunc(l.free, func(c *listColumn) bool {
-		return scoreRole.fits(c.folded) && !strings.Contains(c.folded, "score") && c.all(isMark)
-	})
-	l.assign(columns.ListScore, func(c *listColumn) bool {
-		return several && (scoreRole.fits(c.folded) || (hasRiskFlags && l.maySelect(c) && c.flagsSuspicion()))
-	})
 	l.assign(columns.ListID, (*listColumn).namesAccounts)
 	named := l.chosen[columns.ListID]
 	confirmed := named != nil && !named.mayBeFigure()
@@ -98,43 +110,47 @@ func describeColumns(t *tables.Table, sample []*listColumn, accounts Accounts,
 	l.assign(columns.ListBank, func(c *listColumn) bool {
 		return several && accounts.HasBank(c.values[0]) && !isNumber(c.values[0])
 	})
-	l.assign(columns.ListBank, func(c *listColumn) bool { return listBankRole.fits(c.folded) })
-	scoreIsNamed := l.chosen[columns.ListScore] != nil
-	if several {
-		l.assignFlags()
+	l.assign(columns.ListBank, func(c *listColumn) bool { // but not "Cleared by bank"
+		return listBankRole.fits(c.folded) && (listBankRole.whole(c.folded) || accounts.HasBank(c.values[0]))
+	})
+	if choice == "" && several {
+		l.assignVerdict()
 	}
 	if !confirmed {
-		l.guessID(accounts.Has, hasUnnamedColumn(t))
+		l.guessID(accounts.Has)
 	}
-	if !scoreIsNamed {
-		l.guessScore()
+	if id := l.chosen[columns.ListID]; id != nil && tabular.CheckText(id.name) != nil { // it may be the first id
+		l.refuse("%w", tabular.ErrEncoding)
 	}
-	return l.layout(), l.err
+	if choice == "" && l.chosen[columns.ListScore] == nil {
+		l.ignoreFurther()
+	}
+	return l.layout(choice != ""), l.err
 }
 
 // listSniffer assigns roles to the columns of a list of suspects or scores.
 type listSniffer struct {
 	headerless bool
-	listsMost  bool                               // the list names most of the accounts
-	hasKey     bool                               // a column of row or case numbers was removed from free
 	free       []*listColumn                      // columns without a role
 	chosen     [columns.ListScore + 1]*listColumn // column of each role; nil if there is none
-	guesses    []string
-	err        error // first reason to refuse the list
+	ignored    []ignoredColumn
+	guess      string // see [ScoreListLayout.Guess]
+	err        error  // first reason to refuse the list
 }
-
-// maySelect reports whether flags of suspicion in c can decide which listed accounts are suspects.
-func (l *listSniffer) maySelect(c *listColumn) bool { return l.listsMost || c.isVerdict() }
 
 // assign gives role the free column that passes test, unless it has one already.
 func (l *listSniffer) assign(role int, test func(*listColumn) bool) {
-	found := slices.DeleteFunc(slices.Clone(l.free), func(c *listColumn) bool { return !test(c) })
+	found := slices.DeleteFunc(slices.Clone(l.free), func(c *listColumn) bool { return c.isSpare || !test(c) })
 	if l.chosen[role] != nil || len(found) == 0 {
 		return
 	}
 	if len(found) > 1 {
-		l.refuse("cannot choose between the columns %s and %s: remove one, "+
-			"or name the right ones account, score and bank", ledger.Quote(found[0].name), ledger.Quote(found[1].name))
+		remedy := "remove one, or name the right ones account and bank"
+		if role == columns.ListScore {
+			remedy = ChooseColumn
+		}
+		l.refuse("cannot choose between the columns %s and %s: %s",
+			ledger.Quote(found[0].name), ledger.Quote(found[1].name), remedy)
 	}
 	l.take(role, found[0])
 }
@@ -148,65 +164,79 @@ func (l *listSniffer) refuse(format string, args ...any) {
 	l.err = cmp.Or(l.err, fmt.Errorf(format, args...))
 }
 
-// assignFlags chooses the column that marks the suspects, unless there are scores. A column named
-// suspect decides. Otherwise one is needed only if it clears some accounts, and no other column may
-// then contradict it by marking them all.
-func (l *listSniffer) assignFlags() {
-	l.assign(columns.ListScore, func(c *listColumn) bool {
-		return c.folded == "suspect" && (c.marksSuspects() || c.flagsSuspicion())
-	})
-	if slices.ContainsFunc(l.free, func(c *listColumn) bool { return l.maySelect(c) && c.marksSuspects() }) {
-		l.assign(columns.ListScore, func(c *listColumn) bool {
-			return l.maySelect(c) && (c.marksSuspects() || (namesSuspicion(c.folded) && c.flagsSuspicion()))
-		})
+// takeChoice gives the scores to the column that the user has named. No column has a role yet.
+func (l *listSniffer) takeChoice(header []string, choice string) {
+	fields, err := columns.Locate(header, []string{choice})
+	if err != nil {
+		err = cmp.Or(tabular.CheckText(header...), err)
+		l.refuse("--score-column: %w; the header has %s", err, ledger.QuoteAll(header))
+		return
 	}
+	l.take(columns.ListScore, l.free[fields[0]])
 }
 
-// hasUnnamedColumn reports whether t's current row has a value without a header. It ignores the
-// first field, in which data frames write their index.
-func hasUnnamedColumn(t *tables.Table) bool {
-	for field, name := range t.Header {
-		if field > 0 && name == "" && t.Row[field] != "" {
-			return true
-		}
+// assignScores chooses the column whose name says that it has scores, if there is one.
+func (l *listSniffer) assignScores() {
+	l.assign(columns.ListScore, func(c *listColumn) bool { return c.folded == "score" })
+	l.assign(columns.ListScore, func(c *listColumn) bool { return c.folded == "riskscore" })
+	// Flags such as high_risk do not outrank a verdict, so a list with both is refused.
+	hasRiskFlags := slices.ContainsFunc(l.free, func(c *listColumn) bool {
+		return scoreRole.fits(c.folded) && !strings.Contains(c.folded, "score") && c.all(isMark)
+	})
+	l.assign(columns.ListScore, func(c *listColumn) bool {
+		return scoreRole.fits(c.folded) || (hasRiskFlags && c.isVerdict())
+	})
+}
+
+// assignVerdict chooses the column that judges the accounts, unless there are scores. One named
+// suspect outranks the others. If one of those is unreadable, none is chosen, since it may disagree.
+func (l *listSniffer) assignVerdict() {
+	isUnreadable := func(c *listColumn) bool {
+		return c.isVerdict() && !c.all(func(text string) bool { return isMark(text) || isScore(text) })
 	}
-	return false
+	l.assign(columns.ListScore, func(c *listColumn) bool { return c.folded == "suspect" && !isUnreadable(c) })
+	if !slices.ContainsFunc(l.free, isUnreadable) {
+		l.assign(columns.ListScore, (*listColumn).isVerdict)
+	}
 }
 
 // guessID settles the id column if no name confirms it. A column named id, or the first one, may
 // only number the rows, and low numbers may match accounts by chance. The choice is therefore
-// checked against the other columns. hasUnnamed says that some of them have no name.
-func (l *listSniffer) guessID(isAccount func(string) bool, hasUnnamed bool) {
+// checked against the other columns.
+func (l *listSniffer) guessID(isAccount func(string) bool) {
 	unsure := l.chosen[columns.ListID] == nil
-	if unsure && len(l.free) == 0 {
+	first := slices.IndexFunc(l.free, func(c *listColumn) bool { return !c.isSpare })
+	if unsure && first < 0 {
 		l.refuse("no column has the account ids: add one, and name it account")
 		return
 	}
 	if unsure {
-		l.take(columns.ListID, l.free[0])
+		l.take(columns.ListID, l.free[first])
 	}
 	id := l.chosen[columns.ListID]
-	rival := slices.IndexFunc(l.free, func(c *listColumn) bool { return !l.headerless && c.rivals(id, isAccount) })
+	rival := slices.IndexFunc(l.free, func(c *listColumn) bool {
+		return !l.headerless && !c.isSpare && c.rivals(id, isAccount)
+	})
+	hasOthers := slices.ContainsFunc(l.free, func(c *listColumn) bool {
+		return !c.isSpare || (c.field > 0 && !c.all(isEmpty)) // data frames write their index in the first field
+	})
 	switch {
 	case rival >= 0 && !slices.ContainsFunc(id.values, isAccount):
 		l.take(columns.ListID, l.free[rival])
-		l.hasKey = id.isKey()
-		if !l.hasKey { // it may hold the scores
-			l.free = append(l.free, id)
-		}
+		l.free = append(l.free, id)
 		unsure = true
 	case rival >= 0 && l.mayNumberRows(id):
 		l.refuse("the columns %s and %s both match accounts, and one may only number the rows: "+
 			"name the right one account", ledger.Quote(id.name), ledger.Quote(l.free[rival].name))
 	case rival >= 0 && id.all(isDigits):
-		l.guesses = append(l.guesses, fmt.Sprintf("the ids under %s (although %s matches accounts too)",
-			ledger.Quote(id.name), ledger.Quote(l.free[rival].name)))
+		l.guess = fmt.Sprintf("%s (although %s matches accounts too)",
+			ledger.Quote(id.name), ledger.Quote(l.free[rival].name))
 		return
-	case (len(l.free) > 0 || hasUnnamed) && id.all(isDigits):
+	case hasOthers && id.all(isDigits):
 		unsure = true
 	}
 	if unsure {
-		l.guesses = append(l.guesses, "the ids under "+ledger.Quote(l.chosen[columns.ListID].name))
+		l.guess = ledger.Quote(l.chosen[columns.ListID].name)
 	}
 }
 
@@ -214,49 +244,45 @@ func (l *listSniffer) guessID(isAccount func(string) bool, hasUnnamed bool) {
 // Sorting or filtering a sheet breaks the sequence, so its name counts too. So does a list of just
 // two columns of numbers, which gives no other clue.
 func (l *listSniffer) mayNumberRows(id *listColumn) bool {
-	isPair := len(l.free) == 1 && l.free[0].all(isDigits) && l.chosen[columns.ListScore] == nil
+	named := slices.DeleteFunc(slices.Clone(l.free), func(c *listColumn) bool { return c.isSpare })
+	isPair := len(named) == 1 && named[0].all(isDigits) && l.chosen[columns.ListScore] == nil
 	return id.all(isDigits) && (id.countsRows() || id.isRowNumber() || isPair)
 }
 
-// guessScore settles the score column if no name suggests a score. Ignoring a column of flags or
-// larger numbers would turn the accounts that it clears into suspects. So the only remaining column
-// is taken even if its values will be refused, and doubtful flags that may select are not ignored.
-func (l *listSniffer) guessScore() {
-	if l.headerless && len(l.free) > 1 {
-		l.refuse("the list has too many columns to do without a header: " +
-			"list one id on each line, or add a header with the names account, score and bank")
+// ignoreFurther refuses a list without a score column unless its further columns are harmless.
+// Without a header, the documented order puts the scores after the ids.
+func (l *listSniffer) ignoreFurther() {
+	var names []string
+	var last *listColumn
+	for _, c := range l.free {
+		if test := c.harmlessValues(); test != nil {
+			l.ignored = append(l.ignored, ignoredColumn{c, test})
+		} else {
+			names = append(names, c.name)
+			last = c
+		}
 	}
-	if len(l.free) == 1 {
-		l.assign(columns.ListScore, func(c *listColumn) bool {
-			_, err := tabular.ParseScore(c.values[0])
-			isInverted := deniesSuspicion(c.folded) && c.mayMarkSuspects()
-			isIncidental := l.hasKey && !l.maySelect(c) && c.flagsSuspicion() // it is not the only further column
-			return l.headerless || ((err == nil || isFlag(c.values[0])) && !c.isKey() && !isInverted && !isIncidental)
-		})
-	}
-	score := l.chosen[columns.ListScore]
-	doubtful := slices.IndexFunc(l.free, func(c *listColumn) bool { return l.maySelect(c) && c.mayMarkSuspects() })
 	switch {
-	case score == nil && doubtful >= 0:
-		l.refuse("the column %s may say who is a suspect: if it marks them with 1 or yes, name it suspect; "+
-			"if all accounts are suspects, remove it", ledger.Quote(l.free[doubtful].name))
-	case score == nil, score.folded == "suspect":
-	case namesSuspicion(score.folded):
-		l.guesses = append(l.guesses, "the suspects marked under "+ledger.Quote(score.name))
-	default:
-		l.guesses = append(l.guesses, "the scores under "+ledger.Quote(score.name))
+	case l.headerless && len(names) == 1 && isScore(last.values[0]):
+		l.take(columns.ListScore, last)
+		l.ignored = nil
+	case names != nil:
+		l.refuse("%w", undecided(names...))
 	}
 }
 
-func (l *listSniffer) layout() (layout ScoreListLayout) {
+// layout returns the result. isChosen says that the user has chosen the score column.
+func (l *listSniffer) layout(isChosen bool) ScoreListLayout {
+	layout := ScoreListLayout{ignored: l.ignored}
 	for _, c := range l.chosen {
 		layout.Fields = append(layout.Fields, cmp.Or(c, &listColumn{field: -1}).field)
 	}
-	score := l.chosen[columns.ListScore]
-	layout.Flags = score != nil && namesSuspicion(score.folded)
-	layout.MayBeFlags = score != nil && !l.headerless && !strings.Contains(score.folded, "score")
+	if score := l.chosen[columns.ListScore]; score != nil {
+		layout.Flags = isChosen || score.isVerdict()
+		layout.MayBeFlags = layout.Flags || (!l.headerless && !strings.Contains(score.folded, "score"))
+	}
 	if !l.headerless { // without a header, the order of the columns is documented
-		layout.Guesses = l.guesses
+		layout.Guess = l.guess
 	}
 	return layout
 }

@@ -43,21 +43,14 @@ func (f *Finding) Add(shape Shape, row *Row) (first bool) {
 	return f.Rows == 1
 }
 
-// remedy returns advice on reshaping the table or dismissing the finding.
-func (f Finding) remedy() string {
-	return fmt.Sprintf("if so, %s: reshape the table with the SQL recipe in docs/data.md#%s; "+
-		"if not, add dismiss: [%[2]s] to the mapping", descriptions[f.Shape].effect, f.Shape)
-}
-
-// Warning describes the finding with its example.
-func (f Finding) Warning() string {
-	return fmt.Sprintf("%s: this may be %s: %s (rows like it: at least %d); %s",
-		f.Place, descriptions[f.Shape].name, f.Example, f.Rows, f.remedy())
-}
-
 // Summary describes the finding without any value from the table.
 func (f Finding) Summary() string {
-	return fmt.Sprintf("%s may show %s; %s", f.Place, descriptions[f.Shape].name, f.remedy())
+	return fmt.Sprintf("a table seems to have %s, so %s", descriptions[f.Shape].name, descriptions[f.Shape].effect)
+}
+
+// Remedy returns the advice for a finding that is true.
+func (f Finding) Remedy() string {
+	return "reshape the table with the SQL recipe in docs/data.md#" + string(f.Shape)
 }
 
 // Row is a transaction row and its interpretation under a mapping.

@@ -18,10 +18,10 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. The
-// own argument is the name of the exporting bank, and may be empty.
-func SuggestMapping(paths []string, own string) (string, error) {
-	samples, err := readSamples(paths)
+// SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. own is
+// the name of the exporting bank, and encoding that of the tables. Both may be empty.
+func SuggestMapping(paths []string, own, encoding string) (string, error) {
+	samples, err := readSamples(paths, encoding)
 	if err != nil {
 		return "", err
 	}
@@ -41,6 +41,13 @@ func SuggestMapping(paths []string, own string) (string, error) {
 		d.sources(payments, own)
 	}
 	d.accounts(lists, own)
+	for _, s := range samples {
+		for _, c := range s.columns {
+			if c.taken && c.garbledAt != "" {
+				return "", fmt.Errorf("%s: column %s: %w", c.garbledAt, ledger.Quote(c.name), errGarbled)
+			}
+		}
+	}
 	return explainEscapes(strings.TrimSuffix(d.text.String(), "\n")), nil
 }
 
@@ -57,14 +64,21 @@ func (d *draft) single(own string) {
 	d.transactions(own)
 }
 
-// format drafts the "delimiter" key if the delimiter is unusual, and the "header" key if the table
-// has no header row.
+// format drafts the "encoding" key if the user has named one, the "delimiter" key if the delimiter
+// is unusual, and the "header" key if the table has no header row.
 func (d *draft) format() {
+	d.namedEncoding()
 	if d.delimiter == '~' || d.delimiter == '\x01' {
 		d.addf("delimiter: %q", string(d.delimiter))
 	}
 	if d.header[0] == "column 1" {
 		d.add("header: false", "the first row looks like data")
+	}
+}
+
+func (d *draft) namedEncoding() {
+	if d.encoding != "" {
+		d.addf("encoding: %s", scalar(d.encoding))
 	}
 }
 

@@ -79,6 +79,22 @@ func (s *sample) status() (bare *profile) {
 	return bare
 }
 
+// IsSurelyBooked reports whether a status means booked. Unlike isBooked, it matches the whole text,
+// and so excludes "processing" and "nicht gebucht".
+var IsSurelyBooked = cell.Matcher(`(?i)^(book(ed)?|posted|settled|executed|completed?|succe(ss(ful)?|eded)|processed|` +
+	`paid|cleared|done|ok|ac[cs]c|(umsatz )?gebucht|ausgeführt|geboekt|verwerkt|comptabilisée?|exécutée?)$`)
+
+// OnlyBooked drafts the "only" key for a status column. It keeps those of statuses that mean booked,
+// or else the first that may. It adds ofReversals, or the payments that they undo would count.
+func OnlyBooked(column string, statuses, ofReversals []string) string {
+	kept := slices.DeleteFunc(slices.Clone(statuses), func(text string) bool { return !IsSurelyBooked(text) })
+	if len(kept) == 0 {
+		at := slices.IndexFunc(statuses, func(text string) bool { return !cell.IsUnbooked(text) })
+		kept = append(kept, statuses[max(0, at)])
+	}
+	return "only: {" + scalar(column) + ": " + sequence(append(kept, ofReversals...)) + "}"
+}
+
 // differsWithin reports whether any two rows with the same id differ in column c.
 func (c *profile) differsWithin(id *profile) bool {
 	earlier := make(map[string]string)

@@ -42,7 +42,8 @@ func (d *draft) shapes() {
 	for _, f := range append(all.Findings(), d.twoCodes(fields)...) {
 		d.addf("# UNSURE: this may be %s, which no mapping can describe.", descriptions[f.Shape].name)
 		d.addf("#   %s: %s.", human.Printable(f.Place), f.Example)
-		d.addf("#   %s.", human.Capitalize(f.remedy()))
+		d.addf("#   If so, %s: %s; if not, add dismiss: [%s] to the mapping.",
+			descriptions[f.Shape].effect, f.Remedy(), f.Shape)
 	}
 }
 
