@@ -52,8 +52,8 @@ func (r monthReview) show(ctx context.Context, s step.Snapshot, first step.Step)
 	if !r.DryRun || first.Kind == step.Prepare {
 		return
 	}
-	if s.Record.Warnings == nil && hasExport && s.Inputs.Export == s.Record.Export {
-		r.tryExport(ctx) // an earlier release has saved no warnings
+	if (s.Record.Warnings == nil || s.Damaged) && hasExport && s.Inputs.Export == s.Record.Export {
+		r.tryExport(ctx) // an earlier release has saved no warnings, or a repair has failed
 	}
 	if len(s.Record.Warnings) > 0 {
 		dir := inputs.ExportDir(r.Config, r.month)
@@ -103,7 +103,8 @@ func (r monthReview) tryExport(ctx context.Context) alarm.List {
 // warnIfFrozen warns if the export has changed too late for the session to use it. A dry run also
 // reports whether repeating the month with the new export would fail or raise alarms.
 func (r monthReview) warnIfFrozen(ctx context.Context, s step.Snapshot, next step.Step, repeat func() string) {
-	if next.Kind != step.Done || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
+	if next.Kind != step.Done || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export ||
+		r.builder.Reproduces(ctx, s.Record) {
 		return
 	}
 	r.notifier.WarnOnce("the export or its mapping has changed since %s began, but the results use the original: "+

@@ -100,7 +100,7 @@ func (s Snapshot) history() Step {
 func (s Snapshot) dataStep() (next Step, needed bool) {
 	in := s.inputs()
 	awaited := in.Export == "" || s.Uploading
-	outdated := s.stale() || s.Damaged || s.Record.Session != ""
+	outdated := s.stale() || s.Damaged || s.Record.Session != "" || !s.Record.Screened
 	switch {
 	case s.Broken:
 		return s.conclude(schema.MonthFailed, Step{Kind: Fail}), true

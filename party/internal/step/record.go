@@ -42,6 +42,10 @@ type Record struct {
 	// empty, if a release up to 0.8.0 prepared or last saved the month.
 	Warnings warning.List `json:"warnings,omitzero"`
 
+	// Screened says that every finding which makes the sums wrong has raised an alarm. Releases up
+	// to 0.9.0 only warned of most, so their data are prepared again before a new attempt.
+	Screened bool `json:"screened,omitempty"`
+
 	// Written describes the data files as they were built, by name. It omits totals.json, and is
 	// nil in releases up to 0.6.0.
 	Written map[string]File `json:"written,omitempty"`
@@ -134,7 +138,7 @@ func (r Record) Rebuilt(in Inputs, alarms alarm.List) Record {
 	}
 	next := Record{
 		Export: in.Export, Codes: in.Codes, Training: in.Training, Visible: in.Visible, Alarms: alarms,
-		Undated: r.Undated, Scored: r.Scored, Attempt: r.Attempt, Announced: r.Announced,
+		Undated: r.Undated, Scored: r.Scored, Attempt: r.Attempt, Announced: r.Announced, Screened: true,
 	}
 	if r.Session != "" {
 		next.Scored = r.Export

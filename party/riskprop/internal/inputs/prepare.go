@@ -10,6 +10,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/export"
 	"riskprop/party/human"
+	"riskprop/party/internal/step"
 	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/notify"
@@ -39,13 +40,17 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 	b.Exports.WarnOfStrayMappings(month)
 	progress := func(percent int) { notify.Steps(b.Notifier.Hooks, "preparing "+b.Exports.dir(month), percent, 100) }
 	progress(0)
-	reply, err := export.Prepare(ctx, cmp.Or(b.program, "riskprop"), export.Request{
-		Bank: c.Name, Month: string(month), Export: b.Exports.dir(month), Mapping: c.Monthly.Mapping,
-		Invitation: c.Consortium, Previous: previous, Out: out, Progress: progress,
-	})
+	request := b.request(month, out)
+	request.Previous = previous
+	request.Progress = progress
+	reply, err := export.Prepare(ctx, b.program, request)
 	b.Notifier.WarnRedacted(month, b.Exports.dir(month), reply.Warnings)
 	if err == nil && reply.Error != "" {
-		err = rejectedExportError{b.Notifier.Redact(errors.New(reply.Error), notify.SeeDetails(month))}
+		public := notify.SeeDetails(month)
+		if reply.NotText {
+			public = "a table is not UTF-8: name its encoding in the mapping, such as encoding: windows-1252; " + public
+		}
+		err = rejectedExportError{b.Notifier.Redact(errors.New(reply.Error), public)}
 	}
 	if err != nil {
 		return findings{}, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot prepare the export of %s: %w", month, err))
@@ -58,7 +63,7 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 	found.warnings = append(warning.List{}, reply.Warnings...) // never nil; see step.Record
 	changes := 0
 	for _, a := range reply.Alarms {
-		if a.Kind != alarm.Doubling {
+		if a.Kind != alarm.Doubling && a.Kind != alarm.Doubt {
 			changes++
 		} else if b.hasRunWithout(a, month, dir) {
 			continue
@@ -73,9 +78,41 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 	return found, nil
 }
 
+// request returns the request to convert month's export into the folder out.
+func (b *Builder) request(month store.Month, out string) export.Request {
+	return export.Request{Bank: b.Config.Name, Month: string(month), Export: b.Exports.dir(month),
+		Mapping: b.Config.Monthly.Mapping, Invitation: b.Config.Consortium, Out: out}
+}
+
+// Reproduces reports whether the month's export and mapping still give the files that record
+// describes, as they do after the user has merely added "dismiss" or "encoding". It prints nothing.
+func (b *Builder) Reproduces(ctx context.Context, record step.Record) bool {
+	stage, remove, err := b.stage(b.Month)
+	if err != nil {
+		return false
+	}
+	defer remove()
+	if reply, err := export.Prepare(ctx, b.program, b.request(b.Month, stage)); err != nil || reply.Error != "" {
+		return false
+	}
+	stored := b.Folders.Dir(b.Month)
+	same := func(name, storedName string) bool {
+		want := record.Written[storedName].Hash
+		if want == "" { // the file was not written, or the record has no hashes
+			want = store.HashFile(filepath.Join(stored, storedName))
+		}
+		return store.HashFile(filepath.Join(stage, b.Config.Name, name)) == want
+	}
+	sameAccounts := same(store.AccountsFile, store.AccountsFile) || same(store.AccountsFile, store.UnscaledFile)
+	if HasModelScores(stored) { // the model has replaced the prepared accounts, so compare their source
+		_, sameAccounts = b.Exports.contentDigest(b.Month, stored, record)
+	}
+	return sameAccounts && same(store.TransactionsFile, store.TransactionsFile) && same(store.MarginFile, store.MarginFile)
+}
+
 // hasRunWithout reports whether month has already run, without the alarm a, on the export that was
-// converted into dir. Releases up to 0.8.0 found fewer doubled exports, and their months must still
-// be usable when they are rebuilt or repeated.
+// converted into dir. Earlier releases raised fewer alarms about an export's content, and their
+// months must still be usable when they are rebuilt or repeated.
 func (b *Builder) hasRunWithout(a alarm.Alarm, month store.Month, dir string) bool {
 	// Errors ignored here leave the alarm in place.
 	if sessions, _, _ := sent.Sessions(b.Config, string(month)); sessions == nil {

@@ -26,7 +26,7 @@ func describeFiles(dir string) map[string]step.File {
 }
 
 // Repair makes sure that the needed files of the month's data are intact. If one is not, Repair
-// builds the data again from the original export, as [Builder.Build] does, and restores each damaged
+// builds the data again from the export, as [Builder.Build] does, and restores each damaged
 // file that comes out as it was first written. It is therefore safe for data that a session has
 // used. The caller must hold the month's lock.
 func (b *Builder) Repair(ctx context.Context, training Training, late bool, needed ...string) error {
@@ -60,7 +60,7 @@ func (b *Builder) repair(ctx context.Context, month store.Month, s *scorer, need
 func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer) error {
 	dir := b.Folders.Dir(month)
 	record, err := b.Folders.Record(month)
-	if _, same := b.Exports.contentDigest(month, dir, record); err != nil || !same {
+	if files, _ := b.Exports.list(month); err != nil || files == nil { // any export will do if the hashes agree
 		return err
 	}
 	stage, remove, err := b.stage(month)

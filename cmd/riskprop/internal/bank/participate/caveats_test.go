@@ -5,11 +5,12 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/ledger"
 )
 
-// The report warns of an unsupported table shape, here a change feed, until the export is
-// corrected.
+// If a person accepts the alarm about an unsupported table shape, here a change feed, the report
+// warns of it until the export is corrected.
 func TestReportWarnsOfUnsupportedTableShape(t *testing.T) {
 	t.Parallel()
 	const month = "2025-01"
@@ -37,6 +38,9 @@ func TestReportWarnsOfUnsupportedTableShape(t *testing.T) {
 	const feed = "alice/exports/" + month + "/<b>.csv"
 	l.write(feed, "Date,Payer,From,Payee,To,Amount,Kind,Op\n"+
 		month+"-02,,,"+accountOf("alice", 0)+",ALICNL2A,5,cash,delete\n")
+	alice := l.start("alice", month)
+	alice.ends(cli.StatusFailed, "alarm")
+	l.follow(alice.stderr, "to review").ends(0, "accepted")
 	if got := banner(); !strings.Contains(got, "&lt;b&gt;.csv:2") || !strings.Contains(got, "#change-feeds") {
 		t.Errorf("the banner is %q", got)
 	}

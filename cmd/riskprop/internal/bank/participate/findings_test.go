@@ -1,0 +1,135 @@
+package participate_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/partytest/long"
+)
+
+// addStatuses gives alice's payments of month the status booked, and appends a cash deposit with
+// the given status.
+func (l *league) addStatuses(month, status string) {
+	name := "alice/exports/" + month + "/payments.csv"
+	text := strings.Replace(strings.ReplaceAll(l.read(name), "\n", ",booked\n"), "booked", "Status", 1)
+	l.write(name, text+month+"-02,,,"+accountOf("alice", 0)+",ALICNL2A,700,cash,"+status+"\n")
+}
+
+// asUnscreened rewrites alice's record of month as release 0.9.0 wrote it, which only warned of the
+// findings.
+func (l *league) asUnscreened(month string) {
+	name := "alice/data/" + month + "/alice/monthly.json"
+	keys := regexp.MustCompile(`(?s)"screened": true,|"alarms": \[.*?"\s*\],|"accepted": "[^"]*",`)
+	l.write(name, keys.ReplaceAllString(l.read(name), ""))
+}
+
+func TestFindingsRaiseAnAlarmInAFirstMonth(t *testing.T) {
+	t.Parallel()
+	const month, mapping = "2025-01", "alice/mapping.yaml"
+	l := newLeague(t)
+	l.export(month, 28, "alice")
+	l.addStatuses(month, "denied")
+	alarm := func() string {
+		t.Helper()
+		alice := l.start("alice", month, "--json-logs")
+		o := alice.ends(cli.StatusFailed, "alarm")
+		if len(o.Alarms) != 1 || strings.Contains(alice.stderr, "denied") {
+			t.Fatalf("want one alarm, and no value in the log: %q, %s", o.Alarms, alice.stderr)
+		}
+		return o.Alarms[0]
+	}
+	dismiss := regexp.MustCompile(`dismiss: \[.*\]`).FindString(alarm())
+	alarm()
+	l.asUnscreened(month)
+	alarm()
+
+	details := l.start("alice", month, "--dry-run")
+	details.ends(cli.StatusFailed, "alarm")
+	only := regexp.MustCompile(`only: \{.*\}`).FindString(details.stderr)
+	original := l.read(mapping)
+	for setting, counts := range map[string]bool{dismiss: true, only: false} {
+		l.write(mapping, original+setting+"\n")
+		if o := l.untilSession(month); o.Alarms != nil {
+			t.Errorf("%s: %q", setting, o.Alarms)
+		}
+		totals := decoded[struct{ Rows map[string]int }](t, l.read("alice/data/"+month+"/alice/totals.json"))
+		if (totals.Rows["filtered"] == 0) != counts {
+			t.Errorf("%s: rows %v", setting, totals.Rows)
+		}
+	}
+}
+
+// A month that has run with a finding, or with an encoding that was guessed, stays usable.
+func TestFindingsStrandNoMonth(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const (
+		month, mapping = "2026-03", "alice/mapping.yaml"
+		export, data   = "alice/exports/" + month + "/payments.csv", "alice/data/" + month + "/alice/transactions.csv"
+	)
+	l := newLeague(t)
+	l.serve()
+	l.export(month, 28, founders()...)
+	l.addStatuses(month, "rejected")
+	utf8 := strings.ReplaceAll(l.read(export), "transfer", "Überweisung")
+	l.write(export, strings.ReplaceAll(utf8, "Ü", "\xdc"))
+	original := l.read(mapping)
+	withKey := original + "encoding: windows-1252\n"
+	l.write(mapping, withKey)
+	alice := l.start("alice", month)
+	alice.ends(cli.StatusFailed, "alarm")
+	l.follow(alice.stderr, "to review").ends(0, "accepted")
+	l.runTogether(month, founders()...)
+	l.asUnscreened(month)
+	done := func(l *league, flags ...string) (log string) {
+		l.t.Helper()
+		alice := l.start("alice", month, flags...)
+		if o := alice.ends(0, "done"); o.Alarms != nil {
+			l.t.Errorf("new alarms: %q", o.Alarms)
+		}
+		return alice.stderr
+	}
+
+	l.step("a setting that changes no file", func(t *testing.T, l *league) {
+		l.write(mapping, withKey+"dismiss: [unbooked-rows]\n")
+		if log := done(l); strings.Contains(log, "--repeat") || strings.Contains(log, "Prepared") {
+			t.Errorf("dismiss is not silent: %s", log)
+		}
+		l.write(mapping, withKey+"only: {Status: [booked]}\n")
+		if log := done(l); !strings.Contains(log, "--repeat") {
+			t.Errorf("a filter that changes the payments is silent: %s", log)
+		}
+	})
+
+	l.step("repair", func(t *testing.T, l *league) {
+		l.write(mapping, original)
+		whole := l.truncate(data)
+		for _, log := range []string{done(l), done(l, "--dry-run")} {
+			if !strings.Contains(log, "encoding: windows-1252") || l.read(data) == whole {
+				t.Errorf("the remedy is not named: %s", log)
+			}
+		}
+		l.write(mapping, withKey)
+		done(l)
+		l.wantFile(data, whole)
+
+		l.write(mapping, original)
+		l.write(export, utf8)
+		l.truncate(data)
+		if log := done(l); strings.Contains(log, "--repeat") {
+			t.Errorf("saving the export as UTF-8 is not silent: %s", log)
+		}
+		l.wantFile(data, whole)
+	})
+
+	l.step("repeat", func(t *testing.T, l *league) {
+		l.write(mapping, withKey)
+		l.write(export, strings.ReplaceAll(utf8, "Ü", "\xdc"))
+		l.join(l.invite("--repeat", month), founders()...)
+		if o := l.start("alice", month, "--dry-run").ends(0, "ready"); o.Alarms != nil {
+			t.Errorf("a repeat with the same export: %q", o.Alarms)
+		}
+	})
+}
