@@ -58,10 +58,16 @@ func (p *xmlPart) nextElement() (xml.StartElement, error) {
 // charEscape matches the xlsx escape for characters that XML cannot represent.
 var charEscape = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
-// content reads the rest of a cell or shared string and returns its value (<v>) or text (<t>),
-// omitting phonetic hints. The value takes precedence unless inline is true. content also reports
-// whether the cell has a formula.
-func (p *xmlPart) content(inline bool) (text string, formula bool, err error) {
+// cellContent is the content of a cell or shared string.
+type cellContent struct {
+	text     string
+	hasValue bool              // a value or text element is present, though it may be empty
+	formula  *xml.StartElement // start tag of the formula, or nil
+}
+
+// content reads the rest of a cell or shared string. The text is its value (<v>) or text (<t>),
+// without phonetic hints. The value takes precedence unless inline is true.
+func (p *xmlPart) content(inline bool) (c cellContent, err error) {
 	var value, runs []byte
 	element, phonetic := "", false
 	for depth := p.depth; p.depth >= depth && err == nil; {
@@ -69,7 +75,14 @@ func (p *xmlPart) content(inline bool) (text string, formula bool, err error) {
 		switch token, err = p.token(); t := token.(type) {
 		case xml.StartElement:
 			element = t.Name.Local
-			formula, phonetic = formula || element == "f", phonetic || element == "rPh"
+			switch element {
+			case "f":
+				c.formula = new(t)
+			case "v", "t":
+				c.hasValue = true
+			case "rPh":
+				phonetic = true
+			}
 		case xml.EndElement:
 			element = ""
 		case xml.CharData:
@@ -83,14 +96,14 @@ func (p *xmlPart) content(inline bool) (text string, formula bool, err error) {
 	if value == nil || (inline && runs != nil) {
 		value = runs
 	}
-	text = string(value)
-	if strings.Contains(text, "_x") {
-		text = charEscape.ReplaceAllStringFunc(text, func(code string) string {
+	c.text = string(value)
+	if strings.Contains(c.text, "_x") {
+		c.text = charEscape.ReplaceAllStringFunc(c.text, func(code string) string {
 			c, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern guarantees four hex digits
 			return string(rune(c))
 		})
 	}
-	return text, formula, err
+	return c, err
 }
 
 func attribute(element xml.StartElement, name string) string {
@@ -156,6 +169,11 @@ func (w *worksheet) checkMerged() error {
 
 func (w *worksheet) readRow() error {
 	r := &w.record
+	width := tabular.MaxColumns
+	if w.reader != nil {
+		width = len(w.reader.Header)
+	}
+	uncomputed := 0 // last column that a formula without a result covers
 	for depth, column := w.depth, 0; w.depth >= depth; {
 		token, err := w.token()
 		if err != nil {
@@ -173,33 +191,63 @@ func (w *worksheet) readRow() error {
 			return damaged(errInconsistent)
 		}
 		cellType := attribute(cell, "t")
-		raw, formula, err := w.content(cellType == "inlineStr")
+		c, err := w.content(cellType == "inlineStr")
 		if err != nil {
 			return err
 		}
-		isBlank := raw == "" && (!formula || cellType == "str")
-		beyondHeader := w.reader != nil && column > len(w.reader.Header)
-		if isBlank || beyondHeader {
+		if w.book.isUncomputed(c, cellType) {
+			last := min(width, max(column, lastColumn(*c.formula)))
+			for field := max(column-1, uncomputed); field < last; field++ {
+				r.Faults = append(r.Faults, tabular.Fault{Field: field, Err: errUncomputed})
+			}
+			uncomputed = max(uncomputed, last)
+		}
+		if c.text == "" || column <= uncomputed || column > width {
 			continue
 		}
-		text, kind, fault := w.book.value(raw, cellType, attribute(cell, "s"))
-		for len(r.Cells) < column-1 {
-			r.Cells, r.Kinds = append(r.Cells, ""), append(r.Kinds, tabular.Text)
-		}
+		text, kind, fault := w.book.value(c.text, cellType, attribute(cell, "s"))
+		w.pad(column - 1)
 		r.Cells, r.Kinds = append(r.Cells, text), append(r.Kinds, kind)
 		if fault != nil {
 			r.Faults = append(r.Faults, tabular.Fault{Field: column - 1, Err: fault})
 		}
 	}
+	w.pad(uncomputed)
 	return nil
+}
+
+// pad appends empty cells to the current row until it has at least n.
+func (w *worksheet) pad(n int) {
+	for r := &w.record; len(r.Cells) < n; {
+		r.Cells, r.Kinds = append(r.Cells, ""), append(r.Kinds, tabular.Text)
+	}
+}
+
+// By default, LibreOffice keeps a placeholder when it loads a workbook, and saves it as a result.
+var errUncomputed = errors.New("a formula without a result: open the workbook in a spreadsheet, " +
+	"recalculate it (Ctrl+Shift+F9 in LibreOffice) and save it")
+
+// isUncomputed reports whether c is a formula without a result. Libraries that write formulas omit
+// the value, leave it empty, or store a placeholder.
+func (b *workbook) isUncomputed(c cellContent, cellType string) bool {
+	isMissing := !c.hasValue || (c.text == "" && cellType != "str")
+	isPlaceholder := b.uncalculated && cellType != "b" && strings.Trim(c.text, "0.") == ""
+	return c.formula != nil && (isMissing || isPlaceholder)
+}
+
+// lastColumn returns the last column that an array formula fills, or 0 for another formula. Only
+// the first cell of an array holds the formula.
+func lastColumn(formula xml.StartElement) int {
+	_, last, _ := strings.Cut(attribute(formula, "ref"), ":")
+	column, _, err := excelize.CellNameToCoordinates(last)
+	if err != nil || attribute(formula, "t") != "array" {
+		return 0
+	}
+	return column
 }
 
 // value returns a cell's canonical text and kind, or an error if the cell is unreadable.
 func (b *workbook) value(raw, cellType, style string) (string, tabular.Kind, error) {
-	if raw == "" {
-		return "", tabular.Text,
-			errors.New("a formula without a result: open the workbook in a spreadsheet and save it")
-	}
 	switch cellType {
 	case "s":
 		i, err := strconv.Atoi(strings.TrimSpace(raw))

@@ -38,6 +38,8 @@ type workbook struct {
 	offsets  []uint32        // string i spans offsets[i] to offsets[i+1] in shared
 	unpacked uint64          // uncompressed size of the parts opened so far
 	packed   uint64          // file size in bytes
+
+	uncalculated bool // saved without calculating, so a formula's 0 or "" is a placeholder
 }
 
 type sheet struct {
@@ -220,6 +222,11 @@ func (b *workbook) readMetadata(main string) error {
 		}
 	}
 	b.date1904 = f.WorkBook.WorkbookPr != nil && f.WorkBook.WorkbookPr.Date1904
+	if calc := f.WorkBook.CalcPr; calc != nil {
+		// In manual mode, XlsxWriter requests no calculation. Unlike Excel, it writes no chain.
+		manual := calc.CalcMode == "manual" && related["calcChain"] == ""
+		b.uncalculated = manual || (calc.FullCalcOnLoad != nil && *calc.FullCalcOnLoad)
+	}
 	b.readFormats(f)
 	return nil
 }
@@ -280,9 +287,9 @@ func (b *workbook) readStrings(name string) error {
 	for err == nil {
 		var element xml.StartElement
 		if element, err = p.nextElement(); element.Name.Local == "si" {
-			var text string
-			text, _, err = p.content(true)
-			b.shared.WriteString(text)
+			var c cellContent
+			c, err = p.content(true)
+			b.shared.WriteString(c.text)
 			b.offsets = append(b.offsets, uint32(b.shared.Len()))
 		}
 	}
