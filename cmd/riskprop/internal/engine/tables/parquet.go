@@ -36,6 +36,7 @@ type parquetFile struct {
 type parquetColumn struct {
 	leaf   *parquet.Column
 	format func(parquet.Value) string // converts a value to text; nil for an unsupported type
+	fault  error                      // why the column is unreadable in the current row group, or nil
 	values parquet.ColumnChunkValueReader
 	buffer []parquet.Value
 	unread []parquet.Value
@@ -132,8 +133,8 @@ func (p *parquetFile) readRow() (err error) {
 	for _, field := range p.fields {
 		c := &p.columns[field]
 		text := ""
-		fault := errType
-		if c.format != nil {
+		fault := c.fault
+		if fault == nil {
 			value, err := c.next()
 			if err != nil {
 				return damaged(err)
@@ -141,7 +142,6 @@ func (p *parquetFile) readRow() (err error) {
 			if value.Kind() >= parquet.ByteArray && len(value.ByteArray()) > tabular.MaxRow {
 				return tabular.ErrLong
 			}
-			fault = nil
 			if !value.IsNull() {
 				text = c.format(value)
 			}
@@ -182,11 +182,15 @@ func (p *parquetFile) nextGroup() error {
 	for _, field := range p.fields {
 		c := &p.columns[field]
 		if c.format == nil || p.rowsLeft == 0 {
+			c.fault = errType
 			continue
 		}
 		chunk, meta := group.ColumnChunks()[c.leaf.Index()], &chunks[c.leaf.Index()].MetaData
-		if err := check.checkChunk(meta, c.leaf, p.rowsLeft); err != nil {
-			return err
+		c.fault = check.checkChunk(meta, c.leaf, p.rowsLeft)
+		if c.fault == errWideDeltas { // an error only if the column is used
+			continue
+		} else if c.fault != nil {
+			return c.fault
 		}
 		if check.padded {
 			meta.TotalCompressedSize = math.MaxInt64 // the re-encoded page headers may be longer

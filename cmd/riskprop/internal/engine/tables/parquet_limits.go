@@ -32,6 +32,9 @@ const (
 	maxPageBytes = 64 << 20
 )
 
+var errWideDeltas = errors.New("the delta encoding is wider than the type, so the values would be wrong: " +
+	"write the file without it, in DuckDB by omitting PARQUET_VERSION V2")
+
 var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups",
 	maxPageBytes>>20)
 
@@ -112,7 +115,7 @@ func (p *pageCheck) checkChunk(meta *format.ColumnMetaData, leaf *parquet.Column
 		if _, err := io.ReadFull(in, p.packed); err != nil {
 			return damaged(err)
 		}
-		prefixes, err := p.checkPage(&h, meta.Codec, uint64(bits.Len(uint(leaf.MaxDefinitionLevel()))), uint64(values))
+		prefixes, err := p.checkPage(&h, meta.Codec, leaf, uint64(values))
 		if err != nil {
 			return err
 		}
@@ -156,7 +159,7 @@ func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.Compre
 // a DELTA_BYTE_ARRAY page, it returns the extra bytes needed to expand the prefix-compressed
 // values. Like parquet-go, it may panic on truncated data.
 func (p *pageCheck) checkPage(
-	h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64,
+	h *format.PageHeader, codec format.CompressionCodec, leaf *parquet.Column, values uint64,
 ) (int64, error) {
 	c := cursor{rest: p.packed}
 	encoding := h.DataPageHeader.V.Encoding
@@ -176,6 +179,7 @@ func (p *pageCheck) checkPage(
 	if c.rest, err = p.decompress(codec, c.rest, size); err != nil || h.Type == format.DictionaryPage {
 		return 0, err
 	}
+	levelBits := uint64(bits.Len(uint(leaf.MaxDefinitionLevel())))
 	if h.Type == format.DataPage && levelBits > 0 {
 		levels = c.take(uint64(binary.LittleEndian.Uint32(c.take(4))))
 	}
@@ -201,6 +205,10 @@ func (p *pageCheck) checkPage(
 	}
 	if !ok {
 		return 0, damaged(errInconsistent)
+	}
+	// parquet-go does not check the width. The lengths of byte arrays have 32 bits.
+	if c.widest > 64 || (c.widest > 32 && leaf.Type().Kind() != parquet.Int64) {
+		return 0, errWideDeltas
 	}
 	return expanded, nil
 }
@@ -271,8 +279,9 @@ func runsFit(data []byte, width, values uint64) bool {
 
 // cursor reads encoded bytes sequentially.
 type cursor struct {
-	rest []byte
-	cost int // estimated memory, in bytes, to decode the Thrift values skipped so far
+	rest   []byte
+	cost   int  // estimated memory, in bytes, to decode the Thrift values skipped so far
+	widest byte // largest bit width of the deltas skipped so far
 }
 
 func (c *cursor) take(n uint64) []byte {
@@ -293,14 +302,16 @@ func (c *cursor) skipDeltas(limit uint64) bool {
 	block := c.uvarint()
 	miniBlocks := c.uvarint()
 	count := c.uvarint()
-	c.uvarint() // skip the first value, which is stored in the header
+	first := c.uvarint() // the first value is stored in the header
+	c.widest = max(c.widest, byte(bits.Len64(first)))
 	if count > limit || miniBlocks == 0 || block > 1<<16 {
 		return false
 	}
 	for done := uint64(1); done < count; {
 		c.uvarint()
 		for _, width := range c.take(miniBlocks) {
-			if done < count {
+			if done < count { // the widths of unneeded miniblocks are arbitrary
+				c.widest = max(c.widest, width)
 				c.take(min(block/miniBlocks*uint64(width)/8, uint64(len(c.rest))))
 				done += block / miniBlocks
 			}
