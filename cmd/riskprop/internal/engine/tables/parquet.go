@@ -177,7 +177,7 @@ func (p *parquetFile) nextGroup() error {
 	group, chunks := p.file.RowGroups()[p.group], p.file.Metadata().RowGroups[p.group].Columns
 	p.group++
 	p.rowsLeft = group.NumRows()
-	check := pageCheck{data: p.data, budget: max(maxPageBytes, 4*p.data.Size()),
+	check := pageCheck{data: p.data, budget: max(maxOpenBytes, 4*p.data.Size()),
 		padded: strings.HasPrefix(p.file.Metadata().CreatedBy, "fastparquet")}
 	for _, field := range p.fields {
 		c := &p.columns[field]

@@ -27,16 +27,17 @@ import (
 
 const (
 	maxFooter = 16 << 20
-	// maxPageBytes is the memory budget for the pages that are open at the same time. Large files
-	// get a larger budget.
+	// The memory budgets for one page, and for all pages that are open at the same time. Large
+	// files get larger budgets. Up to version 21, Arrow puts a million repetitive values on a page.
 	maxPageBytes = 64 << 20
+	maxOpenBytes = 256 << 20
 )
 
 var errWideDeltas = errors.New("the delta encoding is wider than the type, so the values would be wrong: " +
 	"write the file without it, in DuckDB by omitting PARQUET_VERSION V2")
 
-var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups",
-	maxPageBytes>>20)
+var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB, or one of them to more than %d MB: "+
+	"write the file with smaller row groups", maxOpenBytes>>20, maxPageBytes>>20)
 
 func checkFooter(data *io.SectionReader) error {
 	var tail [8]byte
@@ -103,12 +104,10 @@ func (p *pageCheck) checkChunk(meta *format.ColumnMetaData, leaf *parquet.Column
 		}
 		values := int64(max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues,
 			h.DictionaryPageHeader.V.NumValues))
-		size := int64(max(h.UncompressedPageSize, h.CompressedPageSize)) + 8*values
-		if leaf.Type().Kind() == parquet.FixedLenByteArray {
-			size = max(size, values*int64(leaf.Type().Length()))
-		}
+		size := pageMemory(&h, leaf.Type(), values)
 		total += int64(h.UncompressedPageSize)
-		if size > p.budget || total > 4*maxPageBytes+100*meta.TotalCompressedSize {
+		limit := min(p.budget, max(maxPageBytes, 4*p.data.Size()))
+		if size > limit || total > maxOpenBytes+100*meta.TotalCompressedSize {
 			return errPages
 		}
 		p.packed = slices.Grow(p.packed[:0], int(h.CompressedPageSize))[:h.CompressedPageSize]
@@ -139,6 +138,31 @@ func (p *pageCheck) checkChunk(meta *format.ColumnMetaData, leaf *parquet.Column
 	return nil
 }
 
+// pageMemory returns the number of bytes that an open page with the given number of values needs.
+func pageMemory(h *format.PageHeader, t parquet.Type, values int64) int64 {
+	size := int64(max(h.UncompressedPageSize, h.CompressedPageSize))
+	switch {
+	case h.Type != format.DictionaryPage && isIndexed(pageEncoding(h)):
+		return size + 5*values // an index and a definition level
+	case t.Kind() == parquet.FixedLenByteArray:
+		return max(size+8*values, values*int64(t.Length()))
+	}
+	return size + 8*values
+}
+
+// pageEncoding returns the encoding of a data page.
+func pageEncoding(h *format.PageHeader) format.Encoding {
+	if h.Type == format.DataPageV2 {
+		return h.DataPageHeaderV2.V.Encoding
+	}
+	return h.DataPageHeader.V.Encoding
+}
+
+// isIndexed reports whether a data page with encoding e holds indexes into a dictionary.
+func isIndexed(e format.Encoding) bool {
+	return e == format.RLEDictionary || e == parquet.PlainDictionary.Encoding()
+}
+
 // unpad appends a page to p.pages, given its header h and the file offset of its body. It removes
 // the padding from plain-encoded pages.
 //
@@ -162,12 +186,12 @@ func (p *pageCheck) checkPage(
 	h *format.PageHeader, codec format.CompressionCodec, leaf *parquet.Column, values uint64,
 ) (int64, error) {
 	c := cursor{rest: p.packed}
-	encoding := h.DataPageHeader.V.Encoding
+	encoding := pageEncoding(h)
 	size := int(h.UncompressedPageSize)
 	var levels []byte
 	if v2 := h.DataPageHeaderV2.V; h.Type == format.DataPageV2 {
 		c.take(uint64(v2.RepetitionLevelsByteLength))
-		levels, encoding = c.take(uint64(v2.DefinitionLevelsByteLength)), v2.Encoding
+		levels = c.take(uint64(v2.DefinitionLevelsByteLength))
 		if v2.NumNulls < 0 {
 			return 0, damaged(errInconsistent)
 		}
@@ -188,7 +212,7 @@ func (p *pageCheck) checkPage(
 	body := c.rest
 	switch {
 	case !ok || len(body) == 0:
-	case encoding == format.RLEDictionary, encoding == parquet.PlainDictionary.Encoding():
+	case isIndexed(encoding):
 		ok = runsFit(body[1:], uint64(body[0]), values)
 	case encoding == format.RLE:
 		ok = runsFit(body[4:], 1, values)

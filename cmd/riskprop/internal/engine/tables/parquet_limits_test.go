@@ -5,12 +5,15 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
+
+	"riskprop/party/partytest/long"
 )
 
 // deltasOf returns the values first and first+1 as DELTA_BINARY_PACKED integers of the given bit
@@ -38,7 +41,7 @@ func dataPage(version int, values int32, e format.Encoding, data []byte) parquet
 		DataPageHeaderV2: thrift.New(format.DataPageHeaderV2{NumValues: values, NumRows: values, Encoding: e})}, data}
 }
 
-// parquetOfPages returns an uncompressed file with one row group, whose columns have the given pages.
+// parquetOfPages returns an uncompressed file whose only row group has the given pages.
 func parquetOfPages(t *testing.T, rows int64, schema parquet.Group, pages map[string][]parquetPage) []byte {
 	var empty bytes.Buffer
 	check(t, parquet.NewWriter(&empty, parquet.NewSchema("t", schema)).Close())
@@ -95,7 +98,8 @@ func TestWideDeltas(t *testing.T) {
 		for version := 1; version <= 2; version++ {
 			t.Run(fmt.Sprint(c.name, version), func(t *testing.T) {
 				file := func(width byte) []byte {
-					return parquetOfPages(t, 2, parquet.Group{"id": parquet.Int(32), "x": c.node}, map[string][]parquetPage{
+					schema := parquet.Group{"id": parquet.Int(32), "x": c.node}
+					return parquetOfPages(t, 2, schema, map[string][]parquetPage{
 						"id": {dataPage(version, 2, format.DeltaBinaryPacked, deltasOf(7, 0))},
 						"x":  {dataPage(version, 2, c.encoding, c.data(width))},
 					})
@@ -110,14 +114,66 @@ func TestWideDeltas(t *testing.T) {
 						t.Errorf("%d bits: %q, %v", c.width+1, table.Row, err)
 					}
 				}
-				// A column that is only inspected does not block the file, and yields no wrong value.
+				// An unused column neither blocks the file nor yields a wrong value.
 				table = open(t, wide, Options{})
 				table.Use(0)
 				table.Decode(1)
-				if err := errors.Join(table.Next(), table.Next()); err != nil || !slices.Equal(table.Row, []string{"8", "\ufffd"}) {
+				err := errors.Join(table.Next(), table.Next())
+				if err != nil || !slices.Equal(table.Row, []string{"8", "\ufffd"}) {
 					t.Errorf("unused: %q, %v", table.Row, err)
 				}
 			})
+		}
+	}
+}
+
+// repetitive returns a file whose optional columns each have one dictionary-encoded page for all
+// rows, as pyarrow 21 writes it. All cells have the same 16 bytes.
+func repetitive(t *testing.T, node parquet.Node, columns int, rows int32) []byte {
+	values := node.Type().NewValues([]byte("0123456789abcdef"), []uint32{0, 16})
+	value, err := node.Type().Encode(nil, values, &parquet.Plain)
+	check(t, err)
+	dictionary := parquetPage{format.PageHeader{Type: format.DictionaryPage,
+		DictionaryPageHeader: thrift.New(format.DictionaryPageHeader{NumValues: 1})}, value}
+	run := binary.AppendUvarint(nil, uint64(rows)<<1)
+	data := binary.LittleEndian.AppendUint32(nil, uint32(len(run)+1))
+	data = slices.Concat(data, run, []byte{1}, []byte{1}, run, []byte{0}) // levels, bit width, indexes
+	page := dataPage(1, rows, format.RLEDictionary, data)
+	page.header.DataPageHeader.V.DefinitionLevelEncoding = format.RLE
+	schema, pages := make(parquet.Group), make(map[string][]parquetPage)
+	for i := range columns {
+		name := fmt.Sprint("c", i)
+		schema[name] = parquet.Optional(node)
+		pages[name] = []parquetPage{dictionary, page}
+	}
+	return parquetOfPages(t, int64(rows), schema, pages)
+}
+
+func TestPagesOfAMillionRows(t *testing.T) {
+	long.NoRace(t)
+	decimal := parquet.Decimal(2, 38, parquet.FixedLenByteArrayType(16))
+	for _, c := range []struct {
+		node    parquet.Node
+		columns int
+		rows    int32
+		want    error
+	}{
+		{parquet.String(), 50, 1 << 20, nil},
+		{decimal, 50, 1 << 20, nil},
+		{parquet.String(), 52, 1 << 20, errPages},
+		{parquet.String(), 1, 13 << 20, errPages},
+		{parquet.String(), 1, 1<<31 - 1, errPages},
+	} {
+		data := repetitive(t, c.node, c.columns, c.rows)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		table := open(t, data, Options{})
+		if err := table.Next(); !errors.Is(err, c.want) {
+			t.Errorf("%d columns of %d rows: %v, want %v", c.columns, c.rows, err, c.want)
+		}
+		runtime.ReadMemStats(&after)
+		if used := after.TotalAlloc - before.TotalAlloc; used > 300<<20 { // buffers are rounded up
+			t.Errorf("%d columns of %d rows: %d bytes allocated", c.columns, c.rows, used)
 		}
 	}
 }
