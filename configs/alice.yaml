@@ -10,4 +10,5 @@ monitor: [http://127.0.0.1:8222]     # for riskprop doctor, where it can be reac
 data: data/alice                    # accounts.csv and transactions.csv
 scores: scores/alice                # results go to scores/alice/<session>/scores.csv
 hub_limit: 100                      # the method neighbourhood lowers the scores of accounts with more counterparties
+# allow_different_amounts: [bob]    # only if that bank uses other exchange rates; it must list this bank too
 # Behind a firewall (wss://, proxy) or on a provider's servers (creds), see docs/nats.md.

@@ -18,3 +18,4 @@ max_runs: 0                          # 2: a third session that covers the same d
 min_sources: 0                       # 3: scores of accounts with only one or two payers at other banks stay closed
 mismatch: ignore                     # or fail: where two banks list different transactions with each other
 # max_unmatched: 0.2                 # fail if only one of two banks lists more than this share of their edges or money
+#                                    # (if unset: 0.2, once ten edges are unmatched)

@@ -83,19 +83,15 @@ func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	}}
 }
 
-// amountsWarning returns a warning if the amounts differ on at least five edges and at least 90 %
-// of the shared edges. Otherwise it returns "", because fees can affect a few edges, or all edges
-// in one direction.
+// amountsWarning returns a warning if [ledger.PeerMatch.MostAmountsDiffer] is true, or else "".
 func (p Match) amountsWarning() string {
-	const fewest, share = 5, 0.9
-	shared := p.Agreed + p.AmountsDiffer
-	if p.AmountsDiffer < fewest || float64(p.AmountsDiffer) < share*float64(shared) {
+	if !(ledger.PeerMatch{Agreed: p.Agreed, AmountsDiffer: p.AmountsDiffer}).MostAmountsDiffer() {
 		return ""
 	}
 	return fmt.Sprintf("the amounts of %d of the %d edges shared with %s differ: "+
 		"check with that bank whether either export is in another currency or in cents, lists payments twice, "+
 		"uses different exchange rates, or includes fees",
-		p.AmountsDiffer, shared, p.Bank)
+		p.AmountsDiffer, p.Agreed+p.AmountsDiffer, p.Bank)
 }
 
 // Warning returns a message, prefixed with bank, if [Match.Poor] is true or nearly all amounts
@@ -104,7 +100,8 @@ func (p Match) Warning(bank string) string {
 	var faults []string
 	if p.Poor() {
 		faults = append(faults, fmt.Sprintf("%s with %s are unmatched and carry no risk: "+
-			"check that both exports cover the same days and use the same account ids", p.Shares(), p.Bank))
+			"check that both exports cover the same days and use the same account ids and bank codes",
+			p.Shares(), p.Bank))
 	}
 	if text := p.amountsWarning(); text != "" {
 		faults = append(faults, text)

@@ -60,6 +60,10 @@ type Party struct {
 	// counterparties. It applies to newly started sessions that use the neighbourhood method.
 	HubLimit uint32
 
+	// AllowDifferentAmounts lists the banks with which nearly all amounts may differ, for example
+	// because of another exchange rate. Each of them must list this bank too.
+	AllowDifferentAmounts []string
+
 	// literalMonths counts the occurrences of "MONTH" in Data that come from the path of the
 	// configuration file's folder. They are not placeholders.
 	literalMonths int
@@ -90,7 +94,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 		"ca", "monitor", "data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
 		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers", "invitation", "monthly",
 		"session", "shared_account", "allow_non_tls", "user", "password_file", "token_file", "nkey_file", "hub_limit",
-		"cert_file", "key_file", "inbox_prefix")
+		"cert_file", "key_file", "inbox_prefix", "allow_different_amounts")
 	p := &Party{
 		File: file, Name: m.name("name"), Identity: m.path("identity"), Passphrase: m.passphrase(),
 		Log: DefaultLog, CA: m.pathOr("ca"), Session: m.pathOr("session"),
@@ -125,6 +129,9 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	}
 	if m.has("hub_limit") {
 		p.HubLimit = uint32(m.count("hub_limit", math.MaxUint32))
+	}
+	if m.has("allow_different_amounts") {
+		p.AllowDifferentAmounts = m.texts("allow_different_amounts", schema.MaxMembers, schema.ValidateName)
 	}
 	if m.has("monitor") {
 		p.Monitor = m.texts("monitor", maxServers, checkMonitor)

@@ -24,6 +24,7 @@ metrics: 127.0.0.1:9101
 log: NEXT
 state: /var/lib/riskprop
 jwt: alice.jwt
+allow_different_amounts: [bob, charlie]
 `
 
 // smallParty is a configuration with the required fields only.
@@ -45,7 +46,7 @@ func TestParseParty(t *testing.T) {
 			},
 			Monitor: []string{"http://127.0.0.1:8222", "https://nats-2.example.com:8222"},
 			Data:    "etc/data/alice", Scores: "etc/scores/alice", Keys: "etc/keys/alice", Log: "NEXT", JWT: "etc/alice.jwt",
-			Metrics: "127.0.0.1:9101", State: "/var/lib/riskprop",
+			Metrics: "127.0.0.1:9101", State: "/var/lib/riskprop", AllowDifferentAmounts: []string{"bob", "charlie"},
 		},
 		smallParty: {
 			Name: "otto", Identity: "etc/identity.age", Consortium: "etc/consortium.yaml",
@@ -69,6 +70,8 @@ func TestParseParty(t *testing.T) {
 func TestParsePartyErrors(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
 		{"name: alice", "name: alice b", `p.yaml:2:7: name: name "alice b"`},
+		{"[bob, charlie]", "true", "allow_different_amounts: this must be a list"},
+		{"[bob, charlie]", "[bob charlie]", "allow_different_amounts[0]: name"},
 		{"name: alice\n", "", "p.yaml: name is missing"},
 		{"identity: alice/identity.yaml\n", "", "p.yaml: identity is missing"},
 		{"consortium: ../consortium.yaml\n", "", "p.yaml: consortium is missing"},

@@ -65,6 +65,12 @@ func (p PeerMatch) Unmatched() (edges, money float64) {
 	return float64(p.OnlyHere+p.OnlyThere) / float64(max(1, p.Edges())), money
 }
 
+// MostAmountsDiffer reports whether the amounts differ on at least five edges and at least 90 % of
+// the shared edges. Fees can affect a few edges, or all edges in one direction.
+func (p PeerMatch) MostAmountsDiffer() bool {
+	return p.AmountsDiffer >= 5 && p.AmountsDiffer >= 9*p.Agreed
+}
+
 // Shared yields the index and value of each entry that involves another member and whose period is
 // in [0, periods). These are the entries that banks compare in a session.
 func (l *Ledger) Shared(periods int) iter.Seq2[int, Edge] { return l.SharedOf(periods, 0, l.Entries()) }

@@ -3,11 +3,9 @@ package propagate
 import (
 	"fmt"
 	"iter"
-	"math/big"
 
 	"riskprop/party"
 	"riskprop/party/ledger"
-	"riskprop/schema"
 )
 
 // accept is the round in which each member either accepts the result of transaction matching, by
@@ -25,7 +23,7 @@ func (r *accept) Plan() party.Plan {
 
 func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		if err := r.checkPolicies(); err != nil {
+		if err := r.checkPolicies(r.Books); err != nil {
 			yield(party.Chunk{}, err)
 		}
 	}
@@ -50,22 +48,18 @@ func Unaccepted(m *party.Machine) (ledger.Matching, bool) {
 	return ledger.Matching{}, false
 }
 
-// checkPolicies returns a [party.Refusal] if the matching result violates the manifest's mismatch
-// or disclosure limits.
-func (a *agreed) checkPolicies() error {
+// checkPolicies returns a [party.Refusal] if the matching result violates books, or the manifest's
+// mismatch or disclosure limits.
+func (a *agreed) checkPolicies(books BookRules) error {
 	m := a.Manifest
 	for i, p := range a.report.Matching.Peers {
 		if m.FailOnMismatch && p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {
 			return &party.Refusal{Reason: "transactions do not match those of another bank",
 				Err: fmt.Errorf("the transactions with %s do not match: %s", p.Peer, a.report.Peers[i])}
 		}
-		if ExceedsUnmatched(m, p) {
-			return &party.Refusal{
-				Reason: "more of its payments with another bank are unmatched than max_unmatched allows",
-				Err: fmt.Errorf("unmatched payments with %s exceed max_unmatched: "+
-					"check that both exports cover the same days and use the same account ids, "+
-					"then start a new session", p.Peer)}
-		}
+	}
+	if err := books.Check(m, a.report.Matching.Peers); err != nil {
+		return err
 	}
 	if limit := int(m.MaxSingleSource); m.LimitDisclosure && a.report.SingleSource > limit {
 		return &party.Refusal{
@@ -74,16 +68,4 @@ func (a *agreed) checkPolicies() error {
 				"%d, but disclosure.max_single_source allows %d", a.Ledger.Bank, a.report.SingleSource, limit)}
 	}
 	return nil
-}
-
-// ExceedsUnmatched reports whether the unmatched fraction of edges or money in p exceeds m's
-// max_unmatched. It uses exact arithmetic, so that a replay gives the same answer on every
-// processor.
-func ExceedsUnmatched(m schema.PropagateManifest, p ledger.PeerMatch) bool {
-	limit := big.NewRat(int64(m.MaxUnmatched), schema.ShareUnit)
-	above := func(part, whole *big.Int) bool {
-		return part.Sign() > 0 && new(big.Rat).SetFrac(part, whole).Cmp(limit) > 0
-	}
-	return m.LimitUnmatched && (above(p.MoneyOnlyHere.Big(), p.Money.Big()) ||
-		above(big.NewInt(int64(p.OnlyHere+p.OnlyThere)), big.NewInt(int64(p.Edges()))))
 }

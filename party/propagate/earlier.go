@@ -41,7 +41,7 @@ func (r *agree) planTags(plan *party.Plan) {
 
 // skipAccept returns the round that follows the matching in protocol 4, which has no accept round.
 func (a *agreed) skipAccept() (party.Round, error) {
-	if err := a.checkPolicies(); err != nil {
+	if err := a.checkPolicies(BookRules{}); err != nil {
 		return nil, err
 	}
 	return &scores{agreed: a}, nil

@@ -32,6 +32,10 @@ type Config struct {
 	// Ceilings maps each member's name to the maximum number of accounts it may announce. A nil map
 	// disables the check.
 	Ceilings map[string]int
+
+	// Books applies only until the party has signed its head of the accept round, so a change never
+	// stops a session that the party has accepted. Protocol 4 has no such round, and ignores it.
+	Books BookRules
 }
 
 // Rules returns the rules that every party must use to read its ledger for the session m.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"strings"
 	"time"
 
 	"riskprop/party/client"
@@ -53,6 +54,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	s := step.Snapshot{
 		Self: w.Config.Name, Mode: step.Run, Now: time.Now().Unix(), Late: w.late,
 		Terms: client.MonthTerms(w.terms), Call: w.call,
+		DifferentAmounts: strings.Join(w.Config.AllowDifferentAmounts, " "),
 	}
 	var err error
 	if w.record, err = w.folders.Record(w.month); err != nil {

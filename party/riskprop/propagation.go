@@ -37,6 +37,11 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 		if m, ok := propagate.Unaccepted(machine); ok && party.VerdictOf(err).Ended() {
 			r.reportMatching(setup.Manifest, m)
 			r.writeUnmatched(setup.Manifest, digest, m)
+			// The other bank of the pair may have refused first, and its abort names no remedy.
+			own := setup.Books.Check(setup.Manifest, m.Peers)
+			if own != nil && party.VerdictOf(err) == party.VerdictAborted {
+				return fmt.Errorf("%w; %v", err, own)
+			}
 		}
 		return err
 	}

@@ -145,7 +145,7 @@ func (s Snapshot) bind(session string) Step {
 	}
 	r := s.Record
 	r.Session = session
-	r.Attempt = Attempt{session, s.Terms.Edition, s.termsDigest(), r.Export, s.Now, absent}
+	r.Attempt = Attempt{session, s.Terms.Edition, s.termsDigest(), r.Export, s.Now, absent, s.DifferentAmounts}
 	return Step{Kind: Save, Record: r}
 }
 

@@ -91,6 +91,8 @@ type Attempt struct {
 	Time    int64  `json:"time"`
 
 	Absent schema.Members `json:"absent,omitempty"` // omitted members, by index in the month's member list
+
+	DifferentAmounts string `json:"different_amounts,omitempty"` // see [Snapshot.DifferentAmounts]
 }
 
 // Announcement caches the bank's last published state, so that it can be checked offline.

@@ -128,18 +128,16 @@ func (r *report) add(u *ui.UI, err error) {
 	}
 }
 
-// match compares the banks' ledgers, prints the result, and records violations of max_unmatched.
+// match compares the banks' ledgers, prints the result, and records the parties' refusals.
 func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	matched := ledger.Match(ledgers)
 	r.Matching = folders.Matches(ledgers, matched)
 	u.Say("")
 	u.Matching(r.Matching, true)
+	rules := propagate.BookRules{Own: t.canStart(), Remedy: "check against a --session with max_unmatched: 1"}
 	for i, m := range matched {
-		for _, p := range m.Peers {
-			if propagate.ExceedsUnmatched(t.PropagateManifest, p) {
-				r.add(u, fmt.Errorf("%s: unmatched payments with %s exceed the session's max_unmatched",
-					ledgers[i].Bank, p.Peer))
-			}
+		if err := rules.Check(t.PropagateManifest, m.Peers); err != nil {
+			r.add(u, fmt.Errorf("%s: %w", ledgers[i].Bank, err))
 		}
 	}
 }

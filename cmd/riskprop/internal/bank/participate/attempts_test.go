@@ -2,6 +2,7 @@ package participate_test
 
 import (
 	"maps"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -225,6 +226,75 @@ func TestBanksWaitForMatchingTermsAndPayments(t *testing.T) {
 		l.mustRunAs("charlie", "party", "--session", l.path("charlie/accepted-invitation.txt@"+name))
 		l.finish("run-2025-04", calls...)
 		l.wantPlain(name, "run-2025-04", founders()...)
+	})
+}
+
+// Under terms without max_unmatched, books that do not fit end the attempt but not the month, and
+// their remedy ends the pause.
+func TestMisfittingBooksDoNotSpendTheMonth(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const name, payments = "2025-01", "charlie/exports/2025-01/payments.csv"
+	inCents := func(text string) string { return regexp.MustCompile(`(,\d{3}),`).ReplaceAllString(text, "${1}00,") }
+	// stop runs the month with an edited export, and then restarts the banks, which pause.
+	stop := func(t *testing.T, edit func(string) string, advice string) (*league, []*invocation) {
+		l := newLeague(t)
+		l.serveStock()
+		l.export(name, 28, founders()...)
+		l.write(payments, edit(l.read(payments)))
+		for i, c := range l.startAll(name, founders()...) {
+			o := c.ends(cli.StatusEnded, "failed")
+			if o.Run.Culprit != "" || strings.Contains(c.stderr, accountMark) {
+				t.Errorf("%+v: %s", o.Run, c.stderr)
+			}
+			if i > 0 && !strings.Contains(o.Reason, advice) {
+				t.Errorf("%s is not told of %q: %s", o.Party, advice, o.Reason)
+			}
+			l.read(o.Party + "/scores/run-2025-01/unmatched.csv")
+		}
+		l.wantSent(name)
+		calls := l.startAll(name, founders()...)
+		for _, c := range calls {
+			c.waitsFor("try2")
+		}
+		l.awaitStanding(name, month.Paused, founders()...)
+		return l, calls
+	}
+	correct := func(l *league, calls []*invocation) {
+		l.export(name, 28, "charlie")
+		l.finish("run-2025-01-try2", calls...)
+		l.wantPlain(name, "run-2025-01-try2", founders()...)
+		l.wantSessions("*", "run-2025-01", "run-2025-01-try2")
+	}
+
+	t.Run("cents", func(t *testing.T) { correct(stop(t, inCents, "allow_different_amounts")) })
+	t.Run("unknown bank code", func(t *testing.T) {
+		otherCode := func(text string) string { return strings.ReplaceAll(text, bicOf("bob"), "OTHRNL2A") }
+		correct(stop(t, otherCode, "bank code"))
+	})
+	t.Run("allowed amounts", func(t *testing.T) {
+		l, calls := stop(t, inCents, "allow_different_amounts")
+		for _, c := range calls {
+			c.kill()
+		}
+		configs := make(map[string]string)
+		for bank, peers := range map[string]string{"alice": "charlie", "bob": "charlie", "charlie": "alice, bob"} {
+			configs[bank] = l.read(bank + "/config.yaml")
+			l.write(bank+"/config.yaml", configs[bank]+"allow_different_amounts: ["+peers+"]\n")
+		}
+		l.finish("run-2025-01-try2", l.startAll(name, founders()...)...)
+		l.wantSent(name, "run-2025-01-try2")
+
+		scores := l.read("bob/scores/run-2025-01-try2/scores.csv")
+		l.write("bob/config.yaml", configs["bob"])
+		l.remove("bob/scores")
+		l.start("bob", name).ends(cli.StatusOK, "done")
+		if l.read("bob/scores/run-2025-01-try2/scores.csv") != scores {
+			t.Error("without the key, bob recovers other scores")
+		}
+		l.mustRunAs("bob", "audit", "--session", "run-2025-01", "--as", "bob")
+		l.mustRunAs("bob", "audit", "--session", "run-2025-01-try2", "--as", "bob")
+		l.wantSessions("*", "run-2025-01", "run-2025-01-try2")
 	})
 }
 
