@@ -24,7 +24,7 @@ func (l *commandLine) ignoredFlags() []ignoredFlags {
 	e, audit := l.Evaluate, l.Audit.Replay
 	return []ignoredFlags{
 		{"demo", l.Demo.Teardown != "", "with --teardown", "data method min-amount hub-limit iterations delta rules " +
-			"leave-out outside noise open-share alert-share key-bits threshold"},
+			"leave-out outside noise open-share alert-share key-bits threshold max-unmatched"},
 		{"gen", l.Gen.Labelled || l.Gen.Months != 0, "with --labelled or --months", "transactions"},
 		{"bench", l.Bench.Only == "keygen", "with --only keygen", "accounts transactions iterations seed"},
 		{"bench", l.Bench.Only == "keygen" && !l.Bench.Processes, "with --only keygen and without --processes", "keep"},
