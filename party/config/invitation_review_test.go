@@ -213,7 +213,7 @@ var weakening = map[string][]string{
 	"alert_share": {"2%", "0.03", ""}, "open_share": {"0.2", "0.3", ""}, "max_runs": {"1", "2", ""},
 	"max_accounts": {"9", "10", ""}, "max_edges": {"9", ""}, "noise": {"0.1", "0.05", ""},
 	"min_amount": {"10", "9", ""}, "min_sources": {"3", "2", ""}, "mismatch": {"fail", ""},
-	"disclosure.max_single_source": {"0", "1", ""}, "max_unmatched": {"0", "0.2", ""},
+	"disclosure.max_single_source": {"0", "1", ""}, "max_unmatched": {"0", "0.1", "", "0.21", "1"},
 	"leave_out": {"[fee, wage]", "[fee]", ""}, "grace": {"1h", "", "1s"},
 	"deadline": {"20d after MONTH", "90d after MONTH", ""}, "version": {"4", "3"},
 }
@@ -255,6 +255,16 @@ func TestReviewWarnsOfWeakerParameters(t *testing.T) {
 					t.Errorf("%s from %q to %q: %q, want %q", key, old, value, got, want)
 				}
 			}
+		}
+	}
+}
+
+func TestReviewTreatsUnsetMaxUnmatchedAsItsDefault(t *testing.T) {
+	alice := Review{Self: testPublic(t, "alice", Member)}
+	for _, values := range [][2]string{{"0.2", ""}, {"", "0.2"}} {
+		change := Amendment{From: "2030-07", Session: templateWith(t, "max_unmatched", values[1])}
+		if got := reviewSummary(t, alice, 1, firstEditionOfFive(t, "max_unmatched", values[0]), change); got != "" {
+			t.Errorf("from %q to %q: %q, want no warning", values[0], values[1], got)
 		}
 	}
 }
