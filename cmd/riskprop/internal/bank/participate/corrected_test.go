@@ -173,6 +173,9 @@ func TestCorrectedFileBesideTheWrongOne(t *testing.T) {
 		t.Fatalf("alarms: %q", o.Alarms)
 	}
 	l.follow(alice.stderr, "to review").ends(0, "accepted")
+	for bank, peers := range map[string]string{"alice": "bob, charlie", "bob": "alice", "charlie": "alice"} {
+		l.write(bank+"/config.yaml", l.read(bank+"/config.yaml")+"allow_different_amounts: ["+peers+"]\n")
+	}
 	l.runTogether(month, founders()...)
 	l.start("alice", month, "--dry-run").says("two files").ends(0, "done")
 
