@@ -28,8 +28,11 @@ type Data interface {
 // labels.csv.
 type Dir string
 
-// Read implements [Data].
+// Read implements [Data]. It refuses a truncated folder.
 func (d Dir) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
+	if err := config.CheckComplete(string(d)); err != nil {
+		return nil, err
+	}
 	return d.read(cache.Reader{}, rules, bank, banks)
 }
 

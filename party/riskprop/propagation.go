@@ -75,22 +75,31 @@ func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	return l, err
 }
 
+// findData sets r.data to the configured data folder, unless it is already set.
+func (r *run) findData() error {
+	if r.data != nil {
+		return nil
+	}
+	if r.Config.Data == "" || r.Config.Scores == "" {
+		return fmt.Errorf("the configuration of %s must set both data and scores "+
+			"(in Go, you can set Party.Data instead)", r.Config.Name)
+	}
+	manifest, err := r.session.Propagation()
+	if err != nil {
+		return err
+	}
+	dir, err := r.Config.DataDir(manifest)
+	if err != nil {
+		return err
+	}
+	r.data = Dir(dir)
+	return nil
+}
+
 // loadLedger reads the member's data under rules, redacting invalid values from errors.
 func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
-	if r.data == nil {
-		if r.Config.Data == "" || r.Config.Scores == "" {
-			return nil, fmt.Errorf("the configuration of %s must set both data and scores "+
-				"(in Go, you can set Party.Data instead)", r.Config.Name)
-		}
-		manifest, err := r.session.Propagation()
-		if err != nil {
-			return nil, err
-		}
-		dir, err := r.Config.DataDir(manifest)
-		if err != nil {
-			return nil, err
-		}
-		r.data = Dir(dir)
+	if err := r.findData(); err != nil {
+		return nil, err
 	}
 	rules.Absent = r.Consortium.Absent
 	l, err := r.readData(rules.Compacted())

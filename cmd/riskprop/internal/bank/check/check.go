@@ -257,6 +257,10 @@ func (r *report) read(u *ui.UI, b *bank, members []string, t terms) (err error) 
 	if b.input, err = config.ReadBank(b.folder); err != nil {
 		return err
 	}
+	if err := config.CheckComplete(b.folder); err != nil {
+		r.add(u, err)
+		return nil
+	}
 	if members == nil {
 		if members, err = folders.Named(b.name, b.input); err != nil {
 			return err

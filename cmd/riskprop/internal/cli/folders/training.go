@@ -1,6 +1,7 @@
 package folders
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -21,7 +22,7 @@ const largeFile = 50 << 20
 // Features loads a bank's data from dir and computes the features that its model needs.
 func Features(ctx context.Context, u *ui.UI, dir, bank string) (ledger.Files, *learn.Features, error) {
 	input, err := config.ReadBank(dir)
-	if err != nil {
+	if err := cmp.Or(err, config.CheckComplete(dir)); err != nil {
 		return input, nil, err
 	}
 	if _, content := input.Transactions.Open(); content.Size() >= largeFile {

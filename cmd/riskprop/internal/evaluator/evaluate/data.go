@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -96,7 +97,9 @@ func readFiles(dir string) (map[string]ledger.Files, error) {
 	}
 	files := make(map[string]ledger.Files)
 	for _, bank := range slices.Sorted(maps.Keys(found)) {
-		if files[bank], err = config.ReadBank(filepath.Join(dir, bank)); err != nil {
+		folder := filepath.Join(dir, bank)
+		files[bank], err = config.ReadBank(folder)
+		if err := cmp.Or(err, config.CheckComplete(folder)); err != nil {
 			return nil, err
 		}
 	}

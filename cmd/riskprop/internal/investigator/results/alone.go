@@ -4,6 +4,7 @@
 package results
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -147,7 +148,7 @@ func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []ana
 func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*analysis.Result, error) {
 	u.Show("  reading %s …", o.Data)
 	input, err := config.ReadBank(string(o.Data))
-	if err != nil {
+	if err := cmp.Or(err, config.CheckComplete(string(o.Data))); err != nil {
 		return nil, err
 	}
 	banks, err := o.banks(bank, input)
