@@ -267,7 +267,8 @@ func TestErrorsInTransactions(t *testing.T) {
 			`T.csv:2: column id_destination: account "ghost" receives money but has no score: add it to the accounts file`},
 		{"line after a quoted newline", goodHeader + "b1,bob,a1,alice,1,0\n\"b\n1\",bob,a1,alice,1,0\n",
 			`T.csv:3: column id_source: an account id must not contain control characters, found "b\n1"`},
-		{"not UTF-8", goodHeader + "b\x811,bob,a1,alice,1,0\n", `T.csv:2: column "id_source": not valid UTF-8: save the file as UTF-8`},
+		{"not UTF-8", goodHeader + "b\x811,bob,a1,alice,1,0\n",
+			`T.csv:2: column "id_source": not valid UTF-8: save the file as UTF-8`},
 	} {
 		if _, err := read(goodAccounts, c.file); err == nil || err.Error() != c.want {
 			t.Errorf("%s:\n got %v\nwant %s", c.what, err, c.want)

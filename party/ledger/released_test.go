@@ -42,7 +42,8 @@ func TestReleasedDigests(t *testing.T) {
 		for _, rules := range []Rules{c.rules, c.rules.Itemized().Compacted()} {
 			random, all, accepted := rand.New(rand.NewPCG(37, 1)), sha256.New(), 0
 			for seed := range 60 {
-				files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", converted(oddTransactions(random))}, nil}
+				transactions := File{"T.csv", converted(oddTransactions(random))}
+				files := Files{File{"A.csv", []byte(batchAccounts)}, transactions, nil}
 				if seed%2 == 0 {
 					files.Margin = File{"M.csv", converted(oddTransactions(random))}
 				}

@@ -104,7 +104,8 @@ func TestBothBanksAllowDifferentAmounts(t *testing.T) {
 		t.Fatalf("if only alice allows it: %v", err)
 	}
 
-	// Stop all banks after their first scores. The session resumes, and is recovered, without the key.
+	// Stop all banks after their first scores. The session resumes, and is recovered, without the
+	// key.
 	ctx, stop := context.WithCancel(s.context())
 	defer stop()
 	var running sync.WaitGroup

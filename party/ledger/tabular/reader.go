@@ -61,7 +61,8 @@ type Options struct {
 	NoHeader bool
 	// Headerless, if set, reports whether the row chosen as the header is actually data.
 	Headerless func(row []string) bool
-	// IsNoTitle, if set, keeps a short row from being skipped as a title if IsHeader accepts no row.
+	// IsNoTitle, if set, keeps a short row from being skipped as a title if IsHeader accepts no
+	// row.
 	IsNoTitle func(row []string) bool
 
 	// MixedCurrencies allows different currency signs in one column. The caller must then check
@@ -151,7 +152,8 @@ type Reader struct {
 	// MinWidth, if positive, allows short rows with at least this many fields. Missing fields are
 	// empty.
 	MinWidth int
-	// ChecksCutOff says that the caller checks [Reader.FillsWorksheet], so Notes does not warn of it.
+	// ChecksCutOff says that the caller checks [Reader.FillsWorksheet], so Notes does not warn of
+	// it.
 	ChecksCutOff bool
 
 	options Options

@@ -107,7 +107,8 @@ func (b *Builder) Reproduces(ctx context.Context, record step.Record) bool {
 	if HasModelScores(stored) { // the model has replaced the prepared accounts, so compare their source
 		_, sameAccounts = b.Exports.contentDigest(b.Month, stored, record)
 	}
-	return sameAccounts && same(store.TransactionsFile, store.TransactionsFile) && same(store.MarginFile, store.MarginFile)
+	return sameAccounts && same(store.TransactionsFile, store.TransactionsFile) &&
+		same(store.MarginFile, store.MarginFile)
 }
 
 // hasRunWithout reports whether month has already run, without the alarm a, on the export that was

@@ -72,12 +72,12 @@ type Job struct {
 	Days     bool   // add up payments by day instead of by period
 	Serial   bool   // parse sequentially, as a reference for tests
 
-	// ScoreColumn is the column of Scores that has the scores or marks the suspects, or "none" if all
-	// its accounts are suspects. If it is empty, the header must settle the question.
+	// ScoreColumn is the column of Scores that has the scores or marks the suspects, or "none" if
+	// all its accounts are suspects. If it is empty, the header must settle the question.
 	ScoreColumn string
 
-	// KeepDoubtful turns a [Doubt] from a problem into a warning. The caller must then have a person
-	// review [Result.Doubts].
+	// KeepDoubtful turns a [Doubt] from a problem into a warning. The caller must then have a
+	// person review [Result.Doubts].
 	KeepDoubtful bool
 
 	GCPercent int // garbage collection target during the conversion; 0 means 50

@@ -66,7 +66,8 @@ func (n *network) describeWindow() string {
 	return "between time.start and time.end"
 }
 
-// ofSource returns the words that name l's source in a message, or "" if the mapping has no sources.
+// ofSource returns the words that name l's source in a message, or "" if the mapping has no
+// sources.
 func (n *network) ofSource(l *layout) string {
 	if n.mapping.Sources == nil {
 		return ""

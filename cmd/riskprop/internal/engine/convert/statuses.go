@@ -41,7 +41,8 @@ func (l *layout) statusesIn(row *cursor) (found []statusField) {
 		if len(tabular.Columns(row.Header, name)) != 1 {
 			name = fmt.Sprintf("column %d", field+1)
 		}
-		at := slices.IndexFunc(l.statuses, func(c *statusColumn) bool { return tabular.Fold(c.name) == tabular.Fold(name) })
+		folded := tabular.Fold(name)
+		at := slices.IndexFunc(l.statuses, func(c *statusColumn) bool { return tabular.Fold(c.name) == folded })
 		if at < 0 {
 			at = len(l.statuses)
 			l.statuses = append(l.statuses, &statusColumn{name, make(map[string]*statusValue)})
@@ -77,7 +78,7 @@ func (n *network) doubtStatuses(c *statusColumn, ofSource string) {
 	values := slices.SortedFunc(maps.Values(c.values), func(a, b *statusValue) int {
 		return cmp.Or(b.payments.count-a.payments.count, strings.Compare(a.text, b.text))
 	})
-	// Dismissing a status as booked does not vouch for the others, unless one is known to be booked.
+	// A dismissed status may be the one that means booked, unless another is known to.
 	hasBooked := slices.ContainsFunc(values, func(v *statusValue) bool { return sniff.IsSurelyBooked(v.text) })
 	var found, ofReversals []string
 	var second string // place of the second most frequent status

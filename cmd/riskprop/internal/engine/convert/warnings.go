@@ -194,7 +194,8 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 		{f.undirected, "rows whose parties do not show the direction",
 			"they count as credits, so map transactions.direction, or set negative: debit if debits are negative"},
 		{f.uncounted, "rows that are no payments of the period, and whose status says unbooked or reversed",
-			"as reversals, withdrawals or rows of the margin they are still used, unless you list that status under skip"},
+			"as reversals, withdrawals or rows of the margin they are still used, " +
+				"unless you list that status under skip"},
 		{f.roundedAway, "amounts that are rounded to 0", scaleAmounts},
 		{netted.unmatched, "reversals that exceed the earlier payments between their accounts",
 			fmt.Sprintf("the excess of %.2f is ignored; if a minus marks a debit, set negative: debit",

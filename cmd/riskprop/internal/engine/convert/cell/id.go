@@ -53,7 +53,8 @@ var hasMask = Matcher(`[*#•●]{2}[ -]?\d|\d[ -]?[*#•●]{2}|(^\*|\.\.\.|…
 // IsMasked reports whether part of id was hidden, as in ******4437, or lost to a wrong encoding.
 func IsMasked(id string) bool {
 	has := func(text string) bool { return strings.Contains(id, text) }
-	mayBeMasked := slices.ContainsFunc([]string{"*", "##", "XXX", "xxx", "...", "•", "●", "…"}, has) // avoids the regexp
+	// Most ids have none of these, and need no regexp.
+	mayBeMasked := slices.ContainsFunc([]string{"*", "##", "XXX", "xxx", "...", "•", "●", "…"}, has)
 	return has("\ufffd") || (mayBeMasked && strings.ContainsAny(id, "0123456789") && hasMask(id))
 }
 

@@ -189,7 +189,8 @@ func (l *listSniffer) assignScores() {
 }
 
 // assignVerdict chooses the column that judges the accounts, unless there are scores. One named
-// suspect outranks the others. If one of those is unreadable, none is chosen, since it may disagree.
+// suspect outranks the others. If one of those is unreadable, none is chosen, since it may
+// disagree.
 func (l *listSniffer) assignVerdict() {
 	isUnreadable := func(c *listColumn) bool {
 		return c.isVerdict() && !c.all(func(text string) bool { return isMark(text) || isScore(text) })

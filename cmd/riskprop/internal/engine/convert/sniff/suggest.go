@@ -18,8 +18,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. own is
-// the name of the exporting bank, and encoding that of the tables. Both may be empty.
+// SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. own
+// is the name of the exporting bank, and encoding that of the tables. Both may be empty.
 func SuggestMapping(paths []string, own, encoding string) (string, error) {
 	samples, err := readSamples(paths, encoding)
 	if err != nil {

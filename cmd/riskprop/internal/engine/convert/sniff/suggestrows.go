@@ -84,8 +84,9 @@ func (s *sample) status() (bare *profile) {
 var IsSurelyBooked = cell.Matcher(`(?i)^(book(ed)?|posted|settled|executed|completed?|succe(ss(ful)?|eded)|processed|` +
 	`paid|cleared|done|ok|ac[cs]c|(umsatz )?gebucht|ausgeführt|geboekt|verwerkt|comptabilisée?|exécutée?)$`)
 
-// OnlyBooked drafts the "only" key for a status column. It keeps those of statuses that mean booked,
-// or else the first that may. It adds ofReversals, or the payments that they undo would count.
+// OnlyBooked drafts the "only" key for a status column. It keeps those of statuses that mean
+// booked, or else the first that may. It adds ofReversals, or the payments that they undo would
+// count.
 func OnlyBooked(column string, statuses, ofReversals []string) string {
 	kept := slices.DeleteFunc(slices.Clone(statuses), func(text string) bool { return !IsSurelyBooked(text) })
 	if len(kept) == 0 {
