@@ -182,7 +182,7 @@ func (h *History) addMonth(k int, reports []placement) error {
 	reported, concerned := make([]bool, f.accounts), false
 	for i := range reports {
 		r := &reports[i]
-		account, found := f.Ledger.Index(r.id)
+		account, found := f.Ledger.Find(r.id) // an earlier month may spell the id differently
 		if !found {
 			continue
 		}

@@ -207,6 +207,16 @@ func (l *Ledger) Index(id string) (int, bool) {
 	return slices.BinarySearchFunc(l.Accounts, id, func(a Account, id string) int { return strings.Compare(a.ID, id) })
 }
 
+// Find is like [Ledger.Index], but accepts any of the [Spellings] of id.
+func (l *Ledger) Find(id string) (int, bool) {
+	for _, spelling := range Spellings(id) {
+		if at, found := l.Index(spelling); found {
+			return at, true
+		}
+	}
+	return 0, false
+}
+
 func (l *Ledger) hasAccount(id string) bool {
 	_, found := l.Index(id)
 	return found

@@ -189,9 +189,9 @@ func TestErrorsInAccounts(t *testing.T) {
 			`A.csv:2: unterminated quoted field: add a closing quote just before the delimiter or the end of the line`},
 		{"text after a quote", "id,risk_score\n\"a\"b,1\n",
 			`A.csv:2: unterminated quoted field: add a closing quote just before the delimiter or the end of the line`},
-		{"not UTF-8", "id,risk_score\né,1\nb\xff,1\n", `A.csv:3: column "id": not valid UTF-8: save the file as UTF-8`},
+		{"not UTF-8", "id,risk_score\né,1\nb\xff,1\n", `A.csv:3: not valid UTF-8: save the file as UTF-8`},
 		{"cut short within a character", "id,risk_score\né,\xe2\x82",
-			`A.csv:2: column "risk_score": not valid UTF-8: save the file as UTF-8`},
+			`A.csv:2: not valid UTF-8: save the file as UTF-8`},
 		{"empty id", "id,risk_score\n,0.5\n", `A.csv:2: column id: an account id is missing`},
 		{"long id", "id,risk_score\n" + long + ",0.5\n",
 			`A.csv:2: column id: an account id must have at most 100 characters, found "` + long[:40] + `"…`},
@@ -267,8 +267,7 @@ func TestErrorsInTransactions(t *testing.T) {
 			`T.csv:2: column id_destination: account "ghost" receives money but has no score: add it to the accounts file`},
 		{"line after a quoted newline", goodHeader + "b1,bob,a1,alice,1,0\n\"b\n1\",bob,a1,alice,1,0\n",
 			`T.csv:3: column id_source: an account id must not contain control characters, found "b\n1"`},
-		{"not UTF-8", goodHeader + "b\x811,bob,a1,alice,1,0\n",
-			`T.csv:2: column "id_source": not valid UTF-8: save the file as UTF-8`},
+		{"not UTF-8", goodHeader + "b\x811,bob,a1,alice,1,0\n", `T.csv:2: not valid UTF-8: save the file as UTF-8`},
 	} {
 		if _, err := read(goodAccounts, c.file); err == nil || err.Error() != c.want {
 			t.Errorf("%s:\n got %v\nwant %s", c.what, err, c.want)

@@ -100,7 +100,8 @@ func (s Snapshot) history() Step {
 func (s Snapshot) dataStep() (next Step, needed bool) {
 	in := s.inputs()
 	awaited := in.Export == "" || s.Uploading
-	outdated := s.stale() || s.Damaged || s.Record.Session != "" || !s.Record.Screened
+	unscreened := !s.Record.Screened && s.Inputs.Export != ""
+	outdated := s.stale() || s.Damaged || s.Record.Session != "" || unscreened
 	switch {
 	case s.Broken:
 		return s.conclude(schema.MonthFailed, Step{Kind: Fail}), true

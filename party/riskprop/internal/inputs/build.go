@@ -96,6 +96,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		found.alarms = append(found.alarms, s.alarms()...)
 	}
 	record := old.Rebuilt(next.Inputs, found.alarms)
+	record.Screened = old.Screened || next.Kind != step.Reuse
 	record.Files = files
 	record.History = found.history
 	record.Warnings = found.warnings

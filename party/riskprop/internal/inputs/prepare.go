@@ -65,7 +65,7 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 	for _, a := range reply.Alarms {
 		if a.Kind != alarm.Doubling && a.Kind != alarm.Doubt {
 			changes++
-		} else if b.hasRunWithout(a, month, dir) {
+		} else if b.wasUsedWithout(a, month, dir) {
 			continue
 		}
 		found.alarms = append(found.alarms, a)
@@ -111,18 +111,19 @@ func (b *Builder) Reproduces(ctx context.Context, record step.Record) bool {
 		same(store.MarginFile, store.MarginFile)
 }
 
-// hasRunWithout reports whether month has already run, without the alarm a, on the export that was
-// converted into dir. Earlier releases raised fewer alarms about an export's content, and their
-// months must still be usable when they are rebuilt or repeated.
-func (b *Builder) hasRunWithout(a alarm.Alarm, month store.Month, dir string) bool {
+// wasUsedWithout reports whether month has already run, or has served as history, without the alarm
+// a, on the export that was converted into dir. Earlier releases raised fewer alarms about an
+// export's content, and their months must still be usable when they are rebuilt or repeated.
+func (b *Builder) wasUsedWithout(a alarm.Alarm, month store.Month, dir string) bool {
 	// Errors ignored here leave the alarm in place.
-	if sessions, _, _ := sent.Sessions(b.Config, string(month)); sessions == nil {
+	sessions, _, _ := sent.Sessions(b.Config, string(month))
+	if sessions == nil && month == b.Month {
 		return false
 	}
 	stored := b.Folders.Dir(month)
 	old, err := b.Folders.Record(month)
 	if err != nil || !old.Exists() {
-		return err == nil // the run's data were lost, so there is nothing to compare with
+		return err == nil && sessions != nil // the run's data were lost, so there is nothing to compare with
 	}
 	_, sameFiles := b.Exports.contentDigest(month, stored, old)
 	damaged := store.CheckData(stored, store.TransactionsFile) != nil

@@ -328,7 +328,7 @@ func (s *scorer) addFormerAccounts(reports map[string][]ledger.Date, earlier *le
 		return err
 	}
 	for _, account := range s.training.outcomes.Reported {
-		if _, found := earlier.Ledger.Index(account.ID); found && reports[account.ID] == nil {
+		if _, found := earlier.Ledger.Find(account.ID); found && reports[account.ID] == nil {
 			reports[account.ID] = account.Dates
 		}
 	}

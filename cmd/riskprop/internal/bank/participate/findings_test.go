@@ -133,3 +133,50 @@ func TestFindingsStrandNoMonth(t *testing.T) {
 		}
 	})
 }
+
+// An earlier month that has only served as history keeps doing so if its data come out the same.
+func TestFindingsLeaveTheHistoryUsable(t *testing.T) {
+	t.Parallel()
+	const history, month, mapping = "2025-01", "2025-02", "alice/mapping.yaml"
+	l := newLeague(t)
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	l.label(reportsOf(0, 5, history+"-10"))
+	l.export(history, 28, "alice")
+	l.export(month, 28, "alice")
+	l.addStatuses(history, "denied")
+	original := l.read(mapping)
+	l.write(mapping, original+"dismiss: [mixed-statuses]\n") // as if no release had known the finding
+	l.untilSession(month)
+	l.write(mapping, original+"encoding: utf-8\n")
+	if o := l.untilSession(month); o.Trained[history] != 6 {
+		t.Errorf("trained on %v", o.Trained)
+	}
+	l.start("alice", history).ends(cli.StatusFailed, "alarm") // its own run is new
+}
+
+// Reports train on a stored month whose ids are decomposed, however the labels spell them.
+func TestTrainingOnDecomposedIDs(t *testing.T) {
+	t.Parallel()
+	const history, month = "2025-01", "2025-02"
+	const composed, decomposed = "\u00fc-", "u\u0308-"
+	l := newLeague(t)
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	respell := func(prefix string, names ...string) {
+		for _, name := range names {
+			l.write(name, strings.ReplaceAll(l.read(name), accountMark+"alice-", prefix+accountMark+"alice-"))
+		}
+	}
+	l.export(history, 28, "alice")
+	l.untilSession(history)
+	const stored = "alice/data/" + history + "/alice/"
+	respell(decomposed, stored+"accounts.csv", stored+"transactions.csv")
+	l.export(month, 28, "alice")
+	respell(decomposed, "alice/exports/"+month+"/payments.csv", "alice/exports/"+month+"/customers.csv")
+	for _, form := range []string{composed, decomposed} {
+		l.label(reportsOf(0, 5, history+"-10"))
+		respell(form, "alice/labels.csv")
+		if o := l.untilSession(month); o.Trained[history] != 6 || o.Alarms != nil {
+			t.Errorf("%+q: trained on %v, alarms %q", form, o.Trained, o.Alarms)
+		}
+	}
+}

@@ -176,11 +176,9 @@ func addLaunderer(months []*month, date, bank, id string) error {
 		return fmt.Errorf("the month %s does not match a month folder, such as %s", ledger.Quote(date), months[0].Name)
 	}
 	for _, l := range months[k].Ledgers {
-		for _, spelling := range ledger.Spellings(id) {
-			if _, found := l.Index(spelling); found && strings.EqualFold(l.Bank, bank) {
-				months[k].launders[ledger.Endpoint{Bank: l.Bank, ID: spelling}] = true
-				return nil
-			}
+		if i, found := l.Find(id); found && strings.EqualFold(l.Bank, bank) {
+			months[k].launders[ledger.Endpoint{Bank: l.Bank, ID: l.Accounts[i].ID}] = true
+			return nil
 		}
 	}
 	return fmt.Errorf("%s has no account %s at bank %s", months[k].Name, ledger.Quote(id), ledger.Quote(bank))
