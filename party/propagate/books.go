@@ -36,8 +36,9 @@ func (b BookRules) Check(m schema.PropagateManifest, peers []ledger.PeerMatch) e
 		if limited && exceedsUnmatched(p, limit) {
 			return &party.Refusal{
 				Reason: "more of its payments with another bank are unmatched than max_unmatched allows",
-				Err: fmt.Errorf("unmatched payments with %s exceed the limit of %g: %s. If both are correct, %s",
-					p.Peer, float64(limit)/schema.ShareUnit, unmatchedAdvice(p),
+				Err: fmt.Errorf("unmatched payments with %s exceed max_unmatched (0.2 unless set): %s. "+
+					"If both are correct, %s",
+					p.Peer, unmatchedAdvice(p),
 					cmp.Or(b.Remedy, "agree on a higher max_unmatched for a new session"))}
 		}
 		if p.MostAmountsDiffer() && !slices.Contains(b.DifferentAmounts, p.Peer) {
