@@ -23,6 +23,19 @@ func parseLabels(labels, format string) (*ledger.Journal, error) {
 		ledger.File{Name: "L.yaml", Data: []byte(format)})
 }
 
+// The text that the error recommends is a complete labels.yaml.
+func TestAdvisedEncodingOfLabels(t *testing.T) {
+	const labels = "id,label\nM\xfcller,reported\n"
+	j, err := parseLabels(labels, "version: 1")
+	if err != nil || j.Err() == nil {
+		t.Fatal(j, err)
+	}
+	_, advice, _ := strings.Cut(j.Err().Error(), "as in ")
+	if j, err := parseLabels(labels, advice); err != nil || j.Err() != nil || j.Events[0].ID != "Müller" {
+		t.Errorf("%s: %v, %v", advice, j, err)
+	}
+}
+
 func TestParseLabelsFromCaseSystemExport(t *testing.T) {
 	j, err := parseLabels(caseExport, caseFormat)
 	if err != nil || j.Err() != nil || j.DateErr() != nil {

@@ -177,7 +177,7 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 // withEncodingKey adds the remedy to an error about invalid text, and returns others unchanged.
 func withEncodingKey(err error) error {
 	if errors.Is(err, tabular.ErrEncoding) {
-		return fmt.Errorf("%w, or name its encoding in labels.yaml, such as encoding: windows-1252", err)
+		return fmt.Errorf("%w, or name its encoding in labels.yaml, as in {version: 1, encoding: windows-1252}", err)
 	}
 	return err
 }

@@ -307,8 +307,8 @@ func (r *Reader) accept(record Record) error {
 			return fmt.Errorf("column %.40q: %w", r.Header[fault.Field], fault.Err)
 		}
 	}
-	if at := slices.IndexFunc(record.notText, r.Uses); at >= 0 {
-		return fmt.Errorf("column %.40q: %w", r.Header[record.notText[at]], ErrEncoding)
+	if slices.ContainsFunc(record.notText, r.Uses) {
+		return ErrEncoding
 	}
 	if r.text != nil {
 		if err := r.checkWidth(record); err != nil {

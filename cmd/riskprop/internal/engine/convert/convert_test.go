@@ -311,7 +311,7 @@ func TestInvalidTableErrors(t *testing.T) {
 		header + row + "1,a,2,b,3,1026-10-01\n": "the payments span 52178 periods, from 1026-10-01 to 2026-10-01, but the limit is 10000: check the dates",
 		header + row + "1,a,2,b,,2026-10-01\n":  `t1.csv:3: column amount: a number is missing`,
 		header + row + "1,a,2,b,99999999999999999999,2026-10-01\n":                  `t1.csv:3: column amount: the amount must be at most 900 trillion`,
-		header + row + "1,a,\xf1\xf7\xb8\xf2,b,3,2026-10-01\n":                      `t1.csv:3: column "to": not valid`,
+		header + row + "1,a,\xf1\xf7\xb8\xf2,b,3,2026-10-01\n":                      `t1.csv:3: not valid`,
 		header + row + "1,a,2\a,b,3,2026-10-01\n":                                   "t1.csv:3: column to: the value must not contain control characters",
 		header + row + strings.Repeat("1", 101) + ",a,2,b,3,2026-10-01\n":           "t1.csv:3: column from: the value must have at most 100 characters",
 		header + row + "1,a,x\"y,b,3,2026-10-01\n":                                  "t1.csv:3: a quote within a field",

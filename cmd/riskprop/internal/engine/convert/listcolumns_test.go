@@ -43,6 +43,8 @@ func TestUndecidedLists(t *testing.T) {
 		"account,reported,age / K1,2026-01-03,3 / K2,,4":      "reported",
 		"account,suspect / K1,Smith / K2,Jones":               "suspect",
 		"account,nov_fraud / K1,0 / K2,1":                     "nov_fraud",
+		"account,status_id / K1,1 / K2,2":                     "status_id",
+		"account,outcome_id / K1,10 / K2,20":                  "outcome_id",
 		"account,valid / K1,0 / K2,1":                         "valid",
 		"account,valid / K1,1 / K2,1":                         "valid",
 		"account,is_fraud,is_mule / K1,1,1 / K2,1,1":          "is_mule",

@@ -103,7 +103,8 @@ func (n *network) doubtStatuses(c *statusColumn, ofSource string) {
 	if len(found) < 2 {
 		return
 	}
-	remedy := "list every status of booked rows, as in " + sniff.OnlyBooked(c.name, found, ofReversals)
+	remedy := "list every status of booked rows, as in " + sniff.OnlyBooked(c.name, found, ofReversals) +
+		", which drops the rows with any other value"
 	if err := cmp.Or(tabular.CheckText(c.name), tabular.CheckText(found...)); err != nil {
 		remedy = "the column is " + withRemedy(err).Error()
 	}

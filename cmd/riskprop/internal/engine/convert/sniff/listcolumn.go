@@ -19,6 +19,8 @@ var (
 		`(fraud(e|ulent|ster)?|launder(er|ing)?|suspect(ed)?|suspici(ous|on)|mule|illicit|phish(er|ing)?|scam(mer)?|` +
 		`malicious|flagged|verdae?cht(ig)?|betrug|geldwae?sche|witwas(sen|ser)|blanchiment|sar|str|aml|bad)` +
 		`(account)?(fla?g|ind(icator)?|label|status|yn)?$|^(label|flag|target|class)$`)
+	// namesOutcome matches names such as status_id, whose numbers are codes rather than keys.
+	namesOutcome = cell.Matcher(`statu|outcome|result|verdict|decision|disposition`)
 
 	// namesRowNumber also matches "#", which folds to the empty string.
 	namesRowNumber = cell.Matcher(`^((row|line|seq|s|sr)(no|nr|num|number)?|index|idx|rowid|unnamed0|)$`)
@@ -127,7 +129,7 @@ func (c *listColumn) harmlessValues() func(string) bool {
 		return isEmpty
 	case c.all(IsMoment):
 		return IsMoment
-	case c.all(isCode) && !c.countsRows(): // even under a name such as status_id
+	case namesOutcome(c.folded), c.all(isCode) && !c.countsRows():
 		return nil
 	case c.all(isDigits) && (isIndex || (c.isKey() && !c.isSpare)):
 		return isDigits
