@@ -111,9 +111,9 @@ type Fault struct {
 	Err   error
 }
 
-// faulty is the placeholder text for a cell with a Fault. It keeps the row from being skipped as
+// Faulty is the placeholder text for a cell with a Fault. It keeps the row from being skipped as
 // empty.
-const faulty = "\ufffd"
+const Faulty = "\ufffd"
 
 func (r Record) clone() Record {
 	r.Cells, r.Kinds = slices.Clone(r.Cells), slices.Clone(r.Kinds)
@@ -201,7 +201,7 @@ func FromRecords(name string, next func() (Record, error), o Options) (*Reader, 
 		for range maxSkipped {
 			record, err = next()
 			for _, fault := range record.Faults {
-				record.Cells[fault.Field] = faulty
+				record.Cells[fault.Field] = Faulty
 			}
 			for i, cell := range record.Cells {
 				record.Cells[i] = trim(cell)

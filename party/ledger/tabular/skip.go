@@ -140,7 +140,7 @@ func (r *Reader) isTotal(cells []string, short bool) bool {
 	for _, cell := range cells {
 		word, _, _ := strings.Cut(cell, " ")
 		switch {
-		case cell == "", cell == faulty:
+		case cell == "", cell == Faulty:
 		case IsCaption(cell), IsCaption(word):
 			captions++
 		case !isNumber(cell) && !isCurrency(cell):

@@ -19,7 +19,7 @@ var stored = map[string]Alarm{
 		Cause: "it is: gone"},
 	"a quarter or more of the rows repeat earlier ones, and two files have the same payments; " +
 		"likely cause: a corrected file lies beside the one that it replaces": {Kind: Doubling},
-	"all rows count as credits; a --dry-run warns with the remedy; " +
+	"all rows count as credits; a --dry-run of that month shows the remedy; " +
 		"if the export is right, add dismiss: [one-direction] to the mapping": {
 		Kind: Doubt, Figure: "one-direction", Cause: "all rows count as credits"},
 	"the reported accounts in the labels fell from 12 to 3: " +

@@ -68,7 +68,8 @@ func (n *network) findDoubts(banks []uint32) {
 	}
 	n.doubtDuplicates()
 	n.doubtRows(config.CurrencyInName, "amount columns are not converted, although their file or folder is named "+
-		"after another currency", f.unconverted, "give each currency a source with the keys files and currency")
+		"after another currency", f.unconverted,
+		"give each currency a source with the keys files and currency, and a rate under rates")
 	n.doubtRows(config.MaskedIDs, "ids of members' accounts are masked or garbled, so customers may be merged",
 		n.maskedIDs(banks), "export the full ids")
 }

@@ -108,6 +108,7 @@ func TestSuggestWithEncoding(t *testing.T) {
 		"values": {files{"a.csv": "payer,payee,amount / Grün,Weiß,5"}, 5, "Grün,0.000000 / Weiß,0.000000"},
 		"customers": {files{"a.csv": payments, "kunden.csv": customers + "Grün;0,5 / Weiß;0,25"},
 			5, "Grün,0.5 / Weiß,0.25"},
+		"sources alone": {files{"a.csv": payments, "kasse.csv": cash}, 12, "Grün,0.006951 / Weiß,0.000000"},
 		"sources": {files{"a.csv": payments, "kasse.csv": cash, "kunden.csv": customers + "Grün;0,5 / Weiß;0,25"},
 			12, "Grün,0.5 / Weiß,0.25"},
 	} {

@@ -3,7 +3,6 @@ package convert
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -22,7 +21,8 @@ const maxStatuses = 200
 // a layout. No list of words can tell which statuses mean booked, so there must be just one.
 type statusColumn struct {
 	name   string
-	values map[string]*statusValue // by the text of the cell
+	values []*statusValue // one for all the texts that a filter treats as equal
+	byText map[string]*statusValue
 }
 
 type statusValue struct {
@@ -45,7 +45,7 @@ func (l *layout) statusesIn(row *cursor) (found []statusField) {
 		at := slices.IndexFunc(l.statuses, func(c *statusColumn) bool { return tabular.Fold(c.name) == folded })
 		if at < 0 {
 			at = len(l.statuses)
-			l.statuses = append(l.statuses, &statusColumn{name, make(map[string]*statusValue)})
+			l.statuses = append(l.statuses, &statusColumn{name: name, byText: make(map[string]*statusValue)})
 		}
 		found = append(found, statusField{l.statuses[at], field})
 	}
@@ -62,53 +62,77 @@ type statusField struct {
 func (c statusField) add(row *cursor, isReversal bool) {
 	text := row.Row[c.field]
 	text = text[:min(len(text), 4*ledger.MaxID)]
-	v := c.values[text]
-	if v == nil && len(c.values) < maxStatuses {
-		v = &statusValue{text: strings.Clone(text)}
-		c.values[v.text] = v
+	v := c.byText[text]
+	if v == nil && len(c.byText) < maxStatuses {
+		v = c.insert(strings.Clone(text))
 	}
 	if v != nil && !isReversal {
 		v.payments.add(row)
 	}
 }
 
+// insert returns the value for a new text.
+func (c *statusColumn) insert(text string) *statusValue {
+	whole := cell.AsWhole(text) // a filter for 1 also matches 1.0
+	folded := config.FoldValue(whole)
+	at := slices.IndexFunc(c.values, func(v *statusValue) bool { return config.FoldValue(v.text) == folded })
+	if at < 0 {
+		at = len(c.values)
+		c.values = append(c.values, &statusValue{text: whole})
+	}
+	c.byText[text] = c.values[at]
+	return c.values[at]
+}
+
 // doubtStatuses records a doubt if the payments have several statuses in column c. ofSource names
 // the source for the message.
 func (n *network) doubtStatuses(c *statusColumn, ofSource string) {
-	values := slices.SortedFunc(maps.Values(c.values), func(a, b *statusValue) int {
-		return cmp.Or(b.payments.count-a.payments.count, strings.Compare(a.text, b.text))
-	})
+	values := c.values
+	slices.SortStableFunc(values, func(a, b *statusValue) int { return b.payments.count - a.payments.count })
 	// A dismissed status may be the one that means booked, unless another is known to.
 	hasBooked := slices.ContainsFunc(values, func(v *statusValue) bool { return sniff.IsSurelyBooked(v.text) })
 	var found, ofReversals []string
-	var second string // place of the second most frequent status
-	seen := make(map[string]bool)
+	var place string // of the second most frequent status, or of the only one
 	for _, v := range values {
-		text := cell.AsWhole(v.text) // a filter for 1 also matches 1.0
-		folded := config.FoldValue(text)
 		isConfirmed := (cell.IsUnbooked(v.text) && n.dismisses(config.UnbookedRows)) ||
 			(cell.IsReversal(v.text) && n.dismisses(config.ReversedRows))
 		switch {
-		case seen[folded], isConfirmed && hasBooked, sniff.IsMoment(text): // a column such as status_date
+		case isConfirmed && hasBooked, sniff.IsMoment(v.text): // a column such as status_date
 		case v.payments.count == 0:
-			ofReversals = append(ofReversals, text)
+			ofReversals = append(ofReversals, v.text)
 		default:
-			found = append(found, text)
-			if len(found) == 2 {
-				second = v.payments.first
+			found = append(found, v.text)
+			if len(found) <= 2 {
+				place = v.payments.first
 			}
 		}
-		seen[folded] = true
 	}
-	if len(found) < 2 {
+	unreadable := slices.Contains(found, tabular.Faulty)
+	if len(found) < 2 && !unreadable {
 		return
 	}
-	remedy := "list every status of booked rows, as in " + sniff.OnlyBooked(c.name, found, ofReversals) +
-		", which drops the rows with any other value"
+	remedy := "list every status of booked rows, as in " +
+		sniff.OnlyBooked(c.name, found, usualStatus(values), ofReversals) + ", which drops the rows with any other value"
 	if err := cmp.Or(tabular.CheckText(c.name), tabular.CheckText(found...)); err != nil {
 		remedy = "the column is " + withRemedy(err).Error()
+	} else if unreadable {
+		remedy = "it has cells without a value, such as errors or uncomputed formulas, so recalculate the workbook"
 	}
 	n.doubt(config.MixedStatuses, "rows with different statuses all count as booked",
-		fmt.Sprintf("the column %s%s has %s, the second of them in %s; %s",
-			ledger.Quote(c.name), ofSource, ledger.QuoteAll(found), second, remedy))
+		fmt.Sprintf("the column %s%s has %s (see %s); %s",
+			ledger.Quote(c.name), ofSource, ledger.QuoteAll(found), place, remedy))
+}
+
+// usualStatus returns the status of most payments that may be booked. If there is none, as in free
+// text, it returns a placeholder that matches no row. values must be sorted by frequency.
+func usualStatus(values []*statusValue) string {
+	values = slices.DeleteFunc(slices.Clone(values), func(v *statusValue) bool { return cell.IsUnbooked(v.text) })
+	rows := 0
+	for _, v := range values {
+		rows += v.payments.count
+	}
+	if rows == 0 || 2*values[0].payments.count <= rows {
+		return "FILL IN"
+	}
+	return values[0].text
 }

@@ -1,9 +1,12 @@
 package convert_test
 
 import (
+	"errors"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/xuri/excelize/v2"
 )
 
 const bareMap = "version: 1\ntransactions: {source: f, destination: t, amount: x}\n"
@@ -53,6 +56,26 @@ func TestAdvisedOnlyLine(t *testing.T) {
 			c.prepare(t, mapping+only).wantSum(t, 3)
 		})
 	}
+}
+
+// If no status is likely to mean booked, the advice must not quietly keep a few rows.
+func TestOnlyLineGuessesNoRareStatus(t *testing.T) {
+	table := lines("f,t,x,Info / 1,2,1,rent / 1,2,2,wages / 1,2,3,gift / 1,2,4,")
+	only := onlyAdvice.FindString(prepare(t, bareMap, table).said())
+	prepare(t, bareMap+only, table).wantProblem(t, "no payments")
+	prepare(t, bareMap+`only: {Info: ["*", ""]}`, table).wantSum(t, 10)
+}
+
+func TestUncomputedStatuses(t *testing.T) {
+	book := excelize.NewFile()
+	err := errors.Join(book.SetSheetRow("Sheet1", "A1", &[]string{"f", "t", "x", "Status"}),
+		book.SetSheetRow("Sheet1", "A2", &[]string{"1", "2", "950"}),
+		book.SetCellFormula("Sheet1", "D2", `IF(C2>900,"rejected","booked")`))
+	file, writeErr := book.WriteToBuffer()
+	if err := errors.Join(err, writeErr); err != nil {
+		t.Fatal(err)
+	}
+	prepare(t, bareMap, file.String()).wantDoubts(t, "mixed-statuses", "recalculate")
 }
 
 func TestMixedStatusesAreListed(t *testing.T) {

@@ -39,6 +39,9 @@ func SuggestMapping(paths []string, own, encoding string) (string, error) {
 		d.single(own)
 	} else {
 		d.sources(payments, own)
+		if lists != nil { // they are read with the top-level keys
+			d.namedEncoding()
+		}
 	}
 	d.accounts(lists, own)
 	for _, s := range samples {

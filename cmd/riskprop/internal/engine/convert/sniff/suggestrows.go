@@ -85,13 +85,12 @@ var IsSurelyBooked = cell.Matcher(`(?i)^(book(ed)?|posted|settled|executed|compl
 	`paid|cleared|done|ok|ac[cs]c|(umsatz )?gebucht|ausgeführt|geboekt|verwerkt|comptabilisée?|exécutée?)$`)
 
 // OnlyBooked drafts the "only" key for a status column. It keeps those of statuses that mean
-// booked, or else the first that may. It adds ofReversals, or the payments that they undo would
-// count.
-func OnlyBooked(column string, statuses, ofReversals []string) string {
+// booked, or else usual, which may be a placeholder. It adds ofReversals, or the payments that they
+// undo would count.
+func OnlyBooked(column string, statuses []string, usual string, ofReversals []string) string {
 	kept := slices.DeleteFunc(slices.Clone(statuses), func(text string) bool { return !IsSurelyBooked(text) })
 	if len(kept) == 0 {
-		at := slices.IndexFunc(statuses, func(text string) bool { return !cell.IsUnbooked(text) })
-		kept = append(kept, statuses[max(0, at)])
+		kept = append(kept, usual)
 	}
 	return "only: {" + scalar(column) + ": " + sequence(append(kept, ofReversals...)) + "}"
 }

@@ -41,9 +41,7 @@ func (d *draft) sources(samples []*sample, own string) {
 		}
 	}
 	d.addf("# A mapping with a source for each layout. Check the lines marked UNSURE.")
-	d.addf("# All keys are explained in docs/formats.md.\nversion: 1")
-	d.namedEncoding() // for the customer lists
-	d.addf("sources:")
+	d.addf("# All keys are explained in docs/formats.md.\nversion: 1\nsources:")
 	for i, s := range all {
 		name := sourceName(s.general[0])
 		if slices.ContainsFunc(all[:i], func(other sourceDraft) bool { // e.g. export1.csv and export2.csv
