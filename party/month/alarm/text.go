@@ -16,7 +16,7 @@ const (
 		"likely cause: a corrected file lies beside the one that it replaces"
 	doubtText = "%s; a --dry-run of that month shows the remedy; " +
 		"if the export is right, add dismiss: [%s] to the mapping"
-	fallText  = "the reported accounts in the labels fell from %s to %s: " +
+	fallText = "the reported accounts in the labels fell from %s to %s: " +
 		"lines are missing, or the word for a report has changed"
 	mangledText = "the labels train no model: a spreadsheet seems to have dropped leading zeros or rounded the id " +
 		"in %s of the reports. Restore the ids as text"
