@@ -174,6 +174,8 @@ func TestBanksWaitForMatchingTermsAndPayments(t *testing.T) {
 		l.export(name, 28, founders()...)
 		const payments = "charlie/exports/2025-02/payments.csv"
 		l.write(payments, strings.Replace(l.read(payments), bicOf("bob"), "BOBYNL2A", 4))
+		// An account of bob now appears under both of his codes.
+		l.write("charlie/mapping.yaml", l.read("charlie/mapping.yaml")+"dismiss: [one-number-under-two-codes]\n")
 		l.write("codes.yaml", l.read("codes.yaml")+"  BOBYNL2A: bob\n")
 		fingerprint := l.invite("--from", name, "--codes", l.path("codes.yaml"))
 		l.join(fingerprint, "alice", "bob", "auditor")
