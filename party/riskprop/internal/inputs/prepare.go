@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 
 	"riskprop/party/client"
 	"riskprop/party/export"
@@ -62,10 +63,11 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (f
 	}
 	found.warnings = append(warning.List{}, reply.Warnings...) // never nil; see step.Record
 	changes := 0
+	earlierUse := sync.OnceValues(func() (alarm.List, bool) { return b.earlierUse(month, dir) }) // it hashes the data
 	for _, a := range reply.Alarms {
 		if a.Kind != alarm.Doubling && a.Kind != alarm.Doubt {
 			changes++
-		} else if b.wasUsedWithout(a, month, dir) {
+		} else if raised, used := earlierUse(); used && !raised.Contains(a) {
 			continue
 		}
 		found.alarms = append(found.alarms, a)
@@ -111,23 +113,23 @@ func (b *Builder) Reproduces(ctx context.Context, record step.Record) bool {
 		same(store.MarginFile, store.MarginFile)
 }
 
-// wasUsedWithout reports whether month has already run, or has served as history, without the alarm
-// a, on the export that was converted into dir. Earlier releases raised fewer alarms about an
-// export's content, and their months must still be usable when they are rebuilt or repeated.
-func (b *Builder) wasUsedWithout(a alarm.Alarm, month store.Month, dir string) bool {
+// earlierUse reports whether month has already run, or has served as history, on the export that
+// was converted into dir, and returns the alarms that it had then. Earlier releases raised fewer
+// alarms about an export's content, and their months must stay usable when rebuilt or repeated.
+func (b *Builder) earlierUse(month store.Month, dir string) (raised alarm.List, used bool) {
 	// Errors ignored here leave the alarm in place.
 	sessions, _, _ := sent.Sessions(b.Config, string(month))
 	if sessions == nil && month == b.Month {
-		return false
+		return nil, false
 	}
 	stored := b.Folders.Dir(month)
 	old, err := b.Folders.Record(month)
 	if err != nil || !old.Exists() {
-		return err == nil && sessions != nil // the run's data were lost, so there is nothing to compare with
+		return nil, err == nil && sessions != nil // the run's data were lost, so there is nothing to compare with
 	}
 	_, sameFiles := b.Exports.contentDigest(month, stored, old)
 	damaged := store.CheckData(stored, store.TransactionsFile) != nil
-	return sameFiles && (damaged || samePayments(dir, stored)) && !old.Alarms.Contains(a)
+	return old.Alarms, sameFiles && (damaged || samePayments(dir, stored))
 }
 
 // TryExport checks that the month's export can be converted. It returns any alarms and discards the
