@@ -168,9 +168,9 @@ func sumsByPair(t *testing.T, path string) map[[2]string]float64 {
 	return sums
 }
 
-// TestRecipes checks that the draft mapping links to the right SQL recipe in the manual. It then
-// runs the recipe in DuckDB and prepares the result with the manual's mapping.
-func TestRecipes(t *testing.T) {
+// recipePage returns the page with the SQL recipes. Without DuckDB, it skips a short test.
+func recipePage(t *testing.T) string {
+	t.Helper()
 	if _, err := exec.LookPath("duckdb"); err != nil && !long.Enabled() {
 		t.Skip(err)
 	}
@@ -178,7 +178,26 @@ func TestRecipes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return string(page)
+}
+
+// runRecipe runs recipe.sql on raw.csv, and prepares the result, with page's command and mapping.
+func runRecipe(t *testing.T, page string) outcome {
+	t.Helper()
 	const section = "exporting-from-a-warehouse"
+	write(t, "map.yaml", blockUnder(t, page, section, "yaml"))
+	duckdb := exec.CommandContext(t.Context(), "sh", "-c", blockUnder(t, page, section, "sh"))
+	if out, err := duckdb.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return runWith(t, Options{Map: "map.yaml", Bank: "alice", Banks: 3, Out: "out",
+		Files: []string{"payments.parquet"}})
+}
+
+// TestRecipes checks that the draft mapping links to the right SQL recipe in the manual. It then
+// runs the recipe in DuckDB and prepares the result with the manual's mapping.
+func TestRecipes(t *testing.T) {
+	page := recipePage(t)
 	for shape, c := range map[sniff.Shape]struct {
 		header   string
 		generate func(b *exportGenerator, id int, amount float64)
@@ -202,14 +221,8 @@ func TestRecipes(t *testing.T) {
 				t.Errorf("the draft is\n%s", draft)
 			}
 			write(t, "raw.csv", table)
-			write(t, "recipe.sql", blockUnder(t, string(page), string(shape), "sql"))
-			write(t, "map.yaml", blockUnder(t, string(page), section, "yaml"))
-			duckdb := exec.CommandContext(t.Context(), "sh", "-c", blockUnder(t, string(page), section, "sh"))
-			if out, err := duckdb.CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
-			o := runWith(t, Options{Map: "map.yaml", Bank: "alice", Banks: 3, Out: "out",
-				Files: []string{"payments.parquet"}})
+			write(t, "recipe.sql", blockUnder(t, page, string(shape), "sql"))
+			o := runRecipe(t, page)
 			o.wantSuccess(t)
 			if got := sumsByPair(t, "out/alice/transactions.csv"); !maps.Equal(got, b.want) {
 				t.Errorf("the sums are\n%v\nwant\n%v", got, b.want)
@@ -223,14 +236,7 @@ func TestRecipes(t *testing.T) {
 
 // The recipe for a graph export gives each payment the banks from the table of accounts.
 func TestRecipeForBanksInATableOfAccounts(t *testing.T) {
-	if _, err := exec.LookPath("duckdb"); err != nil && !long.Enabled() {
-		t.Skip(err)
-	}
-	page, err := os.ReadFile("../../../../../docs/data.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	const section = "exporting-from-a-warehouse"
+	page := recipePage(t)
 	links := recipesIn(config.JoinBanks)
 	if len(links) != 1 {
 		t.Fatalf("the advice links to %q", links)
@@ -240,13 +246,8 @@ func TestRecipeForBanksInATableOfAccounts(t *testing.T) {
 		"2026-10-02,T2,5.25,sct,007,8 / 2026-10-03,T3,7,sct,8,9"))
 	write(t, "accounts.csv", lines("id,bank / 007,ALICNL2A / 7,BOBBNL2A / 8,BOBBNL2A / 9,30-12-34"))
 	write(t, "recipe.sql", "CREATE TABLE accounts AS FROM read_csv('accounts.csv', all_varchar = true);\n"+
-		blockUnder(t, string(page), string(links[0]), "sql"))
-	write(t, "map.yaml", blockUnder(t, string(page), section, "yaml"))
-	duckdb := exec.CommandContext(t.Context(), "sh", "-c", blockUnder(t, string(page), section, "sh"))
-	if out, err := duckdb.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	o := runWith(t, Options{Map: "map.yaml", Bank: "alice", Banks: 3, Out: "out", Files: []string{"payments.parquet"}})
+		blockUnder(t, page, string(links[0]), "sql"))
+	o := runRecipe(t, page)
 	o.wantSuccess(t)
 	wantFile(t, "alice/transactions.csv",
 		transactions+lines(",,007,alice,900,0,cash / 007,alice,8,bob,5.25,0,sct / 8,bob,9,alice,7,0,sct"))
