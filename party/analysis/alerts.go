@@ -41,7 +41,7 @@ const DefaultTop = 1000
 // Status is an account's investigation status.
 type Status string
 
-// An alert is open (new or repeated) until labels.csv records its outcome.
+// An alert is open (new or repeated) until labels.csv records a decision on it.
 const (
 	StatusNew      Status = "new"
 	StatusRepeated Status = "repeated" // also an alert in the previous run
@@ -49,7 +49,7 @@ const (
 	StatusCleared  Status = ledger.Cleared
 )
 
-// Open reports whether s denotes an alert that has no outcome yet.
+// Open reports whether s denotes an alert that awaits a decision.
 func (s Status) Open() bool { return s == StatusNew || s == StatusRepeated }
 
 // Entry is an account together with its investigation state.
@@ -63,16 +63,10 @@ type Entry struct {
 	// LocalOnly marks an alert that was selected by the bank's local ranking but not by the joint
 	// ranking, as recorded by [Result.Freeze].
 	LocalOnly bool
-	// ClearedEarlier is set if the account was cleared for an earlier month. It holds the date of
-	// that outcome, or "undated". The alert keeps StatusCleared, but needs a new decision unless
-	// [Limits.Alerts] is set.
+	// ClearedEarlier marks an open alert whose account was cleared for an earlier month, or before
+	// it was an alert of this one. It holds the date of that clearance, or "undated".
 	ClearedEarlier string
-
-	reopened bool
 }
-
-// isPending reports whether e is an alert that awaits a decision for this month.
-func (e Entry) isPending() bool { return e.Status.Open() || e.reopened }
 
 // isFlagged reports whether e is an alert or a known risk. Cases show payments with such accounts
 // regardless of amount. e may be nil.
@@ -111,13 +105,14 @@ func (r *Result) entry(a Account) Entry {
 // alert is like entry, but also sets the status fields that apply to an alert.
 func (r *Result) alert(a Account) Entry {
 	e := r.entry(a)
-	switch {
-	case e.Status == StatusCleared:
+	if e.Status == StatusCleared {
 		e.ClearedEarlier = r.earlierOutcome(a.ID)
-		e.reopened = e.ClearedEarlier != "" && r.Limits.Alerts == 0
-	case e.Status == "" && r.previous.of(a.ID).alert:
+	}
+	switch {
+	case e.Status != "" && e.ClearedEarlier == "":
+	case r.previous.of(a.ID).alert:
 		e.Status = StatusRepeated
-	case e.Status == "":
+	default:
 		e.Status = StatusNew
 	}
 	return e
@@ -162,6 +157,7 @@ func (s selection) OpenAtOne() int {
 
 // alerts selects the alerts. Accounts that have an outcome or start at 1 do not count towards the
 // limit on open alerts. They can rank first month after month, and would otherwise fill the list.
+// Only the strict Limits.Alerts also covers alerts that were cleared earlier, since those are open.
 func (r *Result) alerts() selection {
 	s := selection{Most: cmp.Or(r.Limits.requestedAlerts(), topCount(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	highest, median := r.referenceScores()
@@ -176,11 +172,17 @@ func (r *Result) alerts() selection {
 		}
 		switch e := r.alert(a); {
 		case open == s.Most:
-			if at, _ := r.ledger.Index(a.ID); e.Status != StatusCleared && a.Turnover() >= s.MinTurnover {
+			cleared := r.Labels.Outcomes[a.ID] == ledger.Cleared
+			if at, _ := r.ledger.Index(a.ID); !cleared && a.Turnover() >= s.MinTurnover {
 				s.Suspects = append(s.Suspects, at)
 			}
 		case a.Turnover() < s.MinTurnover:
 			s.Small++
+		case e.ClearedEarlier != "" && r.Limits.Alerts == 0:
+			if again < s.Most {
+				s.Alerts = append(s.Alerts, e)
+				again++
+			}
 		case e.Status.Open() && a.startsAtOne():
 			if known < s.Most {
 				s.Alerts = append(s.Alerts, e)
@@ -192,10 +194,7 @@ func (r *Result) alerts() selection {
 			if open == s.Most { // the list is full, so raise the threshold and collect s.Suspects
 				least = max(least, 0.75*a.effectiveScore(), highest/4, 2*median)
 			}
-		case e.isPending() && again < s.Most:
-			s.Alerts = append(s.Alerts, e)
-			again++
-		case !e.isPending() && decided < s.Most:
+		case decided < s.Most:
 			s.Alerts = append(s.Alerts, e)
 			decided++
 		}

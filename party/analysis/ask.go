@@ -50,7 +50,7 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 		account := b.number(a.ID)
 		for _, i := range b.rows.Of(account) {
 			other := otherSide(b.List[i], account)
-			if a.isPending() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
+			if a.Status.Open() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
 				candidates[other] = &lead{Endpoint: b.Endpoints[other]}
 			}
 		}
@@ -58,7 +58,7 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 	risks, mean := r.risks()
 	due := make(map[uint32]bool) // whether each alert is pending, by account number
 	for _, a := range alerts {
-		due[a.number] = a.isPending()
+		due[a.number] = a.Status.Open()
 	}
 	numbers := slices.Collect(maps.Keys(candidates))
 	parallel.Each(len(numbers), 8, func(i int) { candidates[numbers[i]].weigh(b, numbers[i], risks, due) })

@@ -248,7 +248,7 @@ func (v visitor) testFilters(t *testing.T) {
 	v.expectVisible(t, "1 2 3 4", "big", ibanID, markupID, "cash", "small", "shop")
 	v.Type("0")
 	v.expectVisible(t, "1 3", "big", ibanID, markupID)
-	v.choose("o", "new repeated again")
+	v.choose("o", "new repeated")
 	v.expectVisible(t, "1", ibanID, markupID)
 	reset()
 }

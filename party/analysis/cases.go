@@ -29,10 +29,9 @@ type Case struct {
 	Ask            []Inquiry      // suggested inquiries, one per bank
 	Statuses       map[Status]int // number of alerts with each status
 
-	bank        string
-	numReopened int       // number of alerts reopened after an earlier clearance
-	ids         []string  // account ids of the alerts
-	boxes       []Contact // counterparties drawn in the graph; see [Case.chooseBoxes]
+	bank  string
+	ids   []string  // account ids of the alerts
+	boxes []Contact // counterparties drawn in the graph; see [Case.chooseBoxes]
 }
 
 // Contact is a counterparty of a case. Payer is zero if it only receives money from the case, and
@@ -79,8 +78,8 @@ type Inquiry struct {
 	Accounts []string `json:"accounts"`
 }
 
-// Open returns the number of undecided or reopened alerts; see [Entry.ClearedEarlier].
-func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] + c.numReopened }
+// Open returns the number of alerts that await a decision.
+func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] }
 
 // Cases returns all cases, open ones first, ordered by their first alert as in [Case.Alerts]. The
 // result is cached, so set Labels, Limits and Folder and call [Result.Follow] beforehand.
@@ -148,9 +147,9 @@ type casework struct {
 func newCasework(r *Result) *casework {
 	w := &casework{selection: r.alerts(), entries: make(map[string]Entry), grounds: make(map[string]*grounds)}
 	alerts := slices.Concat(
-		without(w.Alerts, func(e Entry) bool { return !e.isPending() || e.startsAtOne() }),
-		without(w.Alerts, func(e Entry) bool { return !e.isPending() || !e.startsAtOne() }),
-		without(w.Alerts, Entry.isPending))
+		without(w.Alerts, func(e Entry) bool { return !e.Status.Open() || e.startsAtOne() }),
+		without(w.Alerts, func(e Entry) bool { return !e.Status.Open() || !e.startsAtOne() }),
+		without(w.Alerts, func(e Entry) bool { return e.Status.Open() }))
 	indices := make([]int, len(alerts))
 	for i, a := range alerts {
 		indices[i], _ = r.ledger.Index(a.ID)
@@ -170,9 +169,6 @@ func newCasework(r *Result) *casework {
 			w.entries[a.ID] = a
 			w.grounds[a.ID] = all[at]
 			c.Statuses[a.Status]++
-			if a.reopened {
-				c.numReopened++
-			}
 		}
 		c.Reference = r.reference(c.ids)
 		w.cases = append(w.cases, c)

@@ -23,6 +23,9 @@ type testBank struct {
 	dir, labels string
 	capacity    int
 	alertLimit  int // number of open alerts, as set by report --alerts
+
+	monthly    bool   // whether the runs are those of riskprop monthly
+	lastReport string // folder name of the latest run, as in monthly.json
 }
 
 func newTestBank(t *testing.T) *testBank { return &testBank{T: t, dir: t.TempDir(), capacity: 2} }
@@ -58,8 +61,14 @@ func (p *testBank) run(folder, joint, local string, previous ...string) *Result 
 		p.check(r.Follow(filepath.Join(p.dir, dir)))
 	}
 	r.ReadHistory(filepath.Join(p.dir, folder))
-	r.Freeze()
-	p.check(r.Write(filepath.Join(p.dir, folder)))
+	r.RunFolder = filepath.Join(p.dir, folder)
+	if p.monthly {
+		r.FreezeMonth(p.lastReport)
+		p.lastReport = filepath.Base(folder)
+	} else {
+		r.Freeze()
+	}
+	p.check(r.Write(r.RunFolder))
 	return r
 }
 
@@ -163,7 +172,7 @@ func TestExplicitAlertLimitIsNotExceeded(t *testing.T) {
 	p.wantOpenCases(p.run("run-2026-01", "kabc", "kacb"), "k2025-12-03 a b c*")
 	p.alertLimit = 2
 	r := p.run("run-2026-01", "kabc", "kacb")
-	p.wantOpenCases(r, "a b")
+	p.wantOpenCases(r, "k2025-12-03 a")
 	if got := r.earnedView().Unlisted; !slices.Equal(got, []string{"c"}) {
 		t.Errorf("the page names %q", got)
 	}

@@ -83,7 +83,7 @@ func (x explainer) explainScore(a Account) (text string) {
 // remarks returns caveats about interpreting a's score and about what it may reveal.
 func (x explainer) remarks(a Account) (list []string) {
 	if date := x.alert(a).ClearedEarlier; date != "" {
-		list = append(list, "It was cleared earlier ("+date+"), and has no outcome for this month.")
+		list = append(list, "It was cleared earlier ("+date+"), which closes no alert of this month.")
 	}
 	if len(x.Run.Absent) > 0 {
 		list = append(list, fmt.Sprintf("The month ran without %s. Payments with an absent bank are treated as "+

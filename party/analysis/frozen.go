@@ -25,7 +25,14 @@ type frozen struct {
 	// Known records the outcomes that existed before the run, by account id. It covers the accounts
 	// in Joint and Local, and accounts with an undated outcome. If Month is empty, all outcomes are
 	// treated as undated.
+	//
+	// For a Listed account outside Joint and Local, it has the outcomes that existed when the month
+	// first listed the account. With Listed, it also covers accounts with an outcome dated in Month.
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
+
+	// Listed is the set of accounts that a report of Month has listed as alerts. Each report extends
+	// it. It is nil if the month has no such record; see [Result.FreezeMonth].
+	Listed map[string]bool `json:"listed,omitzero"`
 }
 
 // readFrozen reads run's [store.FrozenFile]. f is empty unless state is stateRecorded.
@@ -36,6 +43,8 @@ func readFrozen(run store.Run) (f frozen, state string) {
 		return frozen{}, stateUnrecorded
 	case err != nil, json.Unmarshal(text, &f) != nil, f.Version != 1, f.Data != run.Data.Digest:
 		return frozen{}, stateDamaged
+	case f.Known == nil:
+		f.Known = make(map[string][]ledger.Outcome)
 	}
 	return f, stateRecorded
 }
@@ -43,7 +52,10 @@ func readFrozen(run store.Run) (f frozen, state string) {
 // Freeze records the open alerts of the joint and local rankings for [Result.Earned]. The cases can
 // then include alerts that only the local ranking selected. It does nothing if [Result.ReadHistory]
 // found existing results. Call it after setting Labels and Limits, and before [Result.Cases].
-func (r *Result) Freeze() {
+func (r *Result) Freeze() { r.freeze(false) }
+
+// freeze implements Freeze. If listing is true, it also starts the record of listed alerts.
+func (r *Result) freeze(listing bool) {
 	if r.own.written {
 		return
 	}
@@ -51,19 +63,27 @@ func (r *Result) Freeze() {
 	if r.Run.Session != "" {
 		f.Joint, f.Local = r.openAlertIDs()
 	}
+	if listing {
+		f.Listed = make(map[string]bool)
+	}
 	for _, id := range slices.Concat(f.Joint, f.Local) {
 		if outcomes := r.outcomes(id); outcomes != nil {
 			f.Known[id] = outcomes
 		}
+		if listing {
+			f.Listed[id] = true
+		}
 	}
-	// Add accounts with undated outcomes to Known. An undated clearance in Known is attributed to
-	// an earlier month, which reopens the alert. If this month already has a joint or local report,
-	// reuse that report's Known entries, so that alerts decided since then stay closed.
+	// Add the accounts whose outcomes could be mistaken for decisions on this month's alerts. A
+	// clearance in Known closes no alert. If this month already has a joint or local report, reuse
+	// that report's Known entries, so that alerts decided since then stay closed.
 	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
-	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
+	ambiguous := func(o ledger.Outcome) bool {
+		return o.Month() == "" || f.Month == "" || (listing && o.Month() == f.Month)
+	}
 	for id, outcome := range r.Labels.Outcomes {
 		_, own := r.ledger.Index(id) // do not retain former customers' ids in later months
-		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), undated) {
+		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), ambiguous) {
 			continue
 		}
 		f.Known[id] = r.outcomes(id)
@@ -76,11 +96,12 @@ func (r *Result) Freeze() {
 
 // openAlertIDs returns the ids of the open alerts in the joint and local rankings. The local list
 // is truncated to the length of the joint list. Both rankings break ties by id, so ties cause no
-// spurious differences. Accounts that start at 1 are omitted, since neither ranking found them.
+// spurious differences. Accounts that start at 1 or were cleared earlier are omitted, since
+// neither ranking found them.
 func (r *Result) openAlertIDs() (joint, local []string) {
 	s := r.alerts()
 	for _, e := range s.Alerts {
-		if e.Status.Open() && !e.startsAtOne() {
+		if e.Status.Open() && e.ClearedEarlier == "" && !e.startsAtOne() {
 			joint = append(joint, e.ID)
 		}
 	}
@@ -140,15 +161,11 @@ func (r *Result) outcomesSince(f frozen, id string) []ledger.Outcome {
 	return list
 }
 
-// earlierOutcome checks whether an account's outcome applies to an earlier month. If so, it returns
-// the outcome's date or "undated"; otherwise it returns "". See [Entry.ClearedEarlier].
+// earlierOutcome checks whether an account's outcome is not a decision on this month's alert. If
+// so, it returns the outcome's date or "undated"; otherwise it returns "". See
+// [Entry.ClearedEarlier].
 func (r *Result) earlierOutcome(id string) string {
-	month, all := r.month(), r.outcomes(id)
-	forMonth := func(o ledger.Outcome) bool { return month != "" && o.Month() >= month }
-	reported := r.Labels.Outcomes[id] == ledger.Reported
-	undated := func(o ledger.Outcome) bool { return o.Reported == reported && (o.Month() == "" || month == "") }
-	if all == nil || slices.ContainsFunc(all, forMonth) ||
-		slices.ContainsFunc(r.outcomesSince(r.own.frozen, id), undated) {
+	if r.outcomes(id) == nil || r.isDecided(id) {
 		return ""
 	}
 	date := r.Labels.Dates[id]
@@ -159,4 +176,16 @@ func (r *Result) earlierOutcome(id string) string {
 		return strings.TrimSuffix(date.String(), "-15")
 	}
 	return date.String()
+}
+
+// isDecided reports whether an account's outcome is a decision on this month's alert.
+func (r *Result) isDecided(id string) bool {
+	month, reported := r.month(), r.Labels.Outcomes[id] == ledger.Reported
+	if r.own.Listed != nil && !reported {
+		return r.isClosed(id)
+	}
+	forMonth := func(o ledger.Outcome) bool { return month != "" && o.Month() >= month }
+	undated := func(o ledger.Outcome) bool { return o.Reported == reported && (o.Month() == "" || month == "") }
+	return slices.ContainsFunc(r.outcomes(id), forMonth) ||
+		slices.ContainsFunc(r.outcomesSince(r.own.frozen, id), undated)
 }

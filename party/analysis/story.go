@@ -47,12 +47,13 @@ func (r *Result) gain(a Account) int {
 }
 
 // Story illustrates the benefit of the joint run by describing the alert whose rank rose most. It
-// considers the top ten open alerts that are [New], have a joint score and are not
-// [Entry.LocalOnly]. It returns "" if none rose.
+// considers the top ten open alerts that are [New], have a joint score and are neither
+// [Entry.LocalOnly] nor [Entry.ClearedEarlier]. It returns "" if none rose.
 func (r *Result) Story() string {
 	var first []Account
 	for _, a := range r.work().Alerts {
-		if a.Status.Open() && !a.LocalOnly && a.List == New && !a.Local && len(first) < 10 {
+		isLead := a.Status.Open() && a.ClearedEarlier == "" && !a.LocalOnly
+		if isLead && a.List == New && !a.Local && len(first) < 10 {
 			first = append(first, a.Account)
 		}
 	}

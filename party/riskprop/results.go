@@ -1,6 +1,7 @@
 package riskprop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,10 +70,14 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 		result.ReadHistory(r.output.Path(r.name))
 	}
 	result.Labels, err = r.readLabels(l)
-	if err == nil {
-		err = previousErr
+	switch {
+	case err != nil:
+	case r.labels != nil:
+		result.FreezeMonth(r.lastReport)
+	default:
 		result.Freeze()
 	}
+	err = cmp.Or(err, previousErr)
 	files := result.Files(r.name)
 	if err != nil || r.scoresOnly {
 		files = slices.DeleteFunc(files, func(f disk.File) bool {

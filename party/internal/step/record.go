@@ -68,6 +68,10 @@ type Record struct {
 	// No other release sets it.
 	Results map[string]int64 `json:"results,omitempty"`
 
+	// Reported is the folder name of the month's latest report, local or joint; see
+	// [Record.LastReport]. Releases up to 0.9.0 omit it.
+	Reported string `json:"reported,omitempty"`
+
 	Failed string `json:"failed,omitempty"` // last session that failed with these data
 	Scored string `json:"scored,omitempty"` // value of Export in an earlier run of the month
 
@@ -107,6 +111,15 @@ func (r Record) Exists() bool { return r.Export != "" }
 // Finished reports whether the results of the session were written.
 func (r Record) Finished() bool { return r.Labels != "" }
 
+// LastReport returns the folder name of the month's latest report, or "" if none is known. The
+// folder may since have been removed.
+func (r Record) LastReport() string {
+	if r.Reported == "" && r.Finished() {
+		return r.Session
+	}
+	return r.Reported
+}
+
 // AwaitsPerson reports whether there are alarms that nobody has accepted.
 func (r Record) AwaitsPerson() bool { return r.Alarms != nil && r.Accepted == "" }
 
@@ -141,6 +154,7 @@ func (r Record) Rebuilt(in Inputs, alarms alarm.List) Record {
 	next := Record{
 		Export: in.Export, Codes: in.Codes, Training: in.Training, Visible: in.Visible, Alarms: alarms,
 		Undated: r.Undated, Scored: r.Scored, Attempt: r.Attempt, Announced: r.Announced, Screened: true,
+		Reported: r.LastReport(),
 	}
 	if r.Session != "" {
 		next.Scored = r.Export

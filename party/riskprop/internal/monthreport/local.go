@@ -167,13 +167,14 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	result.Limits.Capacity = w.Config.Monthly.Alerts
 	result.ReadHistory(dir)
 	result.Labels = outcomes.Labels(own, result.Concerns())
-	result.Freeze()
+	result.FreezeMonth(record.LastReport())
 	if err := w.Config.Store().ReplaceLocal(month, notify.Warn(w.Notifier.Hooks), result.Files("")...); err != nil {
 		return err
 	}
 	w.Notifier.Notify(client.Info, "Wrote a local report from %s's data alone: %s",
 		w.Config.Name, w.Config.Store().LocalPage(month))
-	return nil
+	record.Reported = filepath.Base(dir)
+	return store.WriteRecord(data, record)
 }
 
 // ReadLedger reads the bank's data in dir, using their cache.

@@ -87,7 +87,7 @@ func (u *UI) Leads(results ...*analysis.Result) {
 			leads = append(leads, c.Alerts...)
 		}
 		leads = slices.DeleteFunc(leads, func(e analysis.Entry) bool {
-			return !e.Status.Open() || startsAtOne(e.Account)
+			return !e.Status.Open() || e.ClearedEarlier != "" || startsAtOne(e.Account)
 		})
 		slices.SortStableFunc(leads, func(a, b analysis.Entry) int {
 			return cmp.Compare(cmp.Or(a.Rank, math.MaxInt), cmp.Or(b.Rank, math.MaxInt)) // a withheld score has no rank

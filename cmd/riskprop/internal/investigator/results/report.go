@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"os"
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/owner"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
@@ -81,6 +83,9 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
+	if err := o.recordAlerts(r); err != nil {
+		return err
+	}
 	if err := out.Write(files...); err != nil {
 		return err
 	}
@@ -110,6 +115,18 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Wrote %s and %s", path(store.CasesFile), path(store.GraphFile))
 	u.Say("Wrote %s: open it in a browser", path(store.ReportFile))
 	return u.Report(result)
+}
+
+// recordAlerts records in the run's folder which alerts the report lists. With --out, it leaves
+// another user's folder unchanged, even as root: that user could not read a file written by root.
+func (o ReportOptions) recordAlerts(r *analysis.Result) error {
+	if o.Out == "" {
+		return r.RecordAlerts()
+	}
+	if user := owner.Of(o.folder()); user == nil || user.UID == os.Geteuid() {
+		_ = r.RecordAlerts() // --out must also work if the run's folder is read-only
+	}
+	return nil
 }
 
 // showCases computes the cases, and shows progress messages for that step and for writing the
