@@ -52,10 +52,9 @@ func readFrozen(run store.Run) (f frozen, state string) {
 // Freeze records the open alerts of the joint and local rankings for [Result.Earned]. The cases can
 // then include alerts that only the local ranking selected. It does nothing if [Result.ReadHistory]
 // found existing results. Call it after setting Labels and Limits, and before [Result.Cases].
-func (r *Result) Freeze() { r.freeze(false) }
+func (r *Result) Freeze() { r.freeze(listingUnused) }
 
-// freeze implements Freeze. If listing is true, it also starts the record of listed alerts.
-func (r *Result) freeze(listing bool) {
+func (r *Result) freeze(state listingState) {
 	if r.own.written {
 		return
 	}
@@ -63,6 +62,7 @@ func (r *Result) freeze(listing bool) {
 	if r.Run.Session != "" {
 		f.Joint, f.Local = r.openAlertIDs()
 	}
+	listing := state == listingComplete
 	if listing {
 		f.Listed = make(map[string]bool)
 	}
@@ -86,9 +86,10 @@ func (r *Result) freeze(listing bool) {
 		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), ambiguous) {
 			continue
 		}
-		f.Known[id] = r.outcomes(id)
 		if first >= 0 {
 			f.Known[id] = r.history[first].Known[id]
+		} else if state != listingLost {
+			f.Known[id] = r.outcomes(id)
 		}
 	}
 	r.own = storedRun{frozen: f, state: stateRecorded, written: true, run: r.own.run}

@@ -10,6 +10,15 @@ import (
 	"riskprop/party/store"
 )
 
+// listingState is the state of a month's record of listed alerts before a new report.
+type listingState int
+
+const (
+	listingUnused   listingState = iota // the report is not one of "riskprop monthly"
+	listingComplete                     // the month's reports, if any, have all recorded their alerts
+	listingLost                         // the month has had a report whose alerts are unknown
+)
+
 // FreezeMonth is like [Result.Freeze], for a report of "riskprop monthly". It also continues the
 // month's record of listed alerts, so that a clearance closes only an alert that somebody could
 // have seen. lastReport is the folder name of the month's latest report, or "" if there was none.
@@ -19,9 +28,12 @@ import (
 func (r *Result) FreezeMonth(lastReport string) {
 	reports := without(r.history, func(s storedRun) bool { return s.month() != r.month() || !s.written })
 	isLast := func(s storedRun) bool { return filepath.Base(s.run.Dir) == lastReport }
-	lost := lastReport != "" && !slices.ContainsFunc(reports, isLast)
-	incomplete := slices.ContainsFunc(reports, func(s storedRun) bool { return s.Listed == nil })
-	r.freeze(!lost && !incomplete)
+	removed := lastReport != "" && !slices.ContainsFunc(reports, isLast)
+	if removed || slices.ContainsFunc(reports, func(s storedRun) bool { return s.Listed == nil }) {
+		r.freeze(listingLost)
+	} else {
+		r.freeze(listingComplete)
+	}
 	if r.own.Listed == nil {
 		return
 	}

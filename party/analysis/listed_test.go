@@ -114,6 +114,16 @@ func TestClosedWorkSurvivesLostRecord(t *testing.T) {
 	}
 }
 
+func TestUndatedClearanceSurvivesLostFolder(t *testing.T) {
+	p := newMonthlyBank(t)
+	p.report(localMarch, "abcd")
+	p.labels = "a,cleared"
+	p.check(os.RemoveAll(filepath.Join(p.dir, localMarch)))
+	for _, folder := range []string{localMarch, jointMarch} {
+		p.wantOpenCases(p.report(folder, "abcd"), "b c")
+	}
+}
+
 func TestReopenedAlertCountsAsOpen(t *testing.T) {
 	p := newMonthlyBank(t)
 	p.report("run-2026-02", "abcd")
