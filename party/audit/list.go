@@ -159,7 +159,7 @@ func sessionTable(sources []string, list []*Session) string {
 		key := cmp.Or(s.manifest.KeySession, human.Unknown)
 		table.Add(s.Session, kind(s.Protocol), began, took, key, software, outcome)
 	}
-	where := human.List(sources)
+	where := human.Inline(human.List(sources))
 	if len(sources) > 3 {
 		where = fmt.Sprintf("%d logs or files", len(sources))
 	}

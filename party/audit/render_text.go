@@ -37,19 +37,29 @@ func (r *Report) Summary() string {
 
 // Conclusion returns the human-readable verdict, deviations and warnings. If a session has no
 // result or fails verification, the first line says so.
-func (r *Report) Conclusion() string { return r.lead(strings.Join(r.displayVerdict(), "\n")) }
+func (r *Report) Conclusion() string { return r.lead(r.displayVerdict()...) }
 
 // lead returns the report's opening lines: verdict, followed by the deviations and warnings.
-func (r *Report) lead(verdict string) string {
+func (r *Report) lead(verdict ...string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(verdict, "."))
+	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(joinLines(verdict, "\n"), "."))
 	for _, line := range r.deviations() {
-		fmt.Fprintln(&b, line)
+		fmt.Fprintln(&b, human.Inline(line))
 	}
 	for _, warning := range r.Warnings {
-		fmt.Fprintf(&b, "Note: %s\n", warning)
+		fmt.Fprintf(&b, "Note: %s\n", human.Inline(warning))
 	}
 	return b.String()
+}
+
+// joinLines is like [strings.Join], but keeps each of lines on one line, even if it names a file
+// whose name has a line feed.
+func joinLines(lines []string, separator string) string {
+	var inline []string
+	for _, line := range lines {
+		inline = append(inline, human.Inline(line))
+	}
+	return strings.Join(inline, separator)
 }
 
 // Text formats the report for a terminal: the verdict, warnings, a table of each session's rounds,
@@ -77,7 +87,7 @@ func (r *Report) Text(all bool) string {
 		if a.From != "" {
 			fmt.Fprintf(&b, " (%s)", a.From)
 		}
-		fmt.Fprintf(&b, "\n  %s\n\n", strings.Join(a.Text, "\n  "))
+		fmt.Fprintf(&b, "\n  %s\n\n", joinLines(a.Text, "\n  "))
 	}
 	for _, line := range r.aboutInvitation() {
 		fmt.Fprintf(&b, "%s\n\n", line)
@@ -128,7 +138,7 @@ func (r *Report) notes(words wording) string {
 	for _, c := range r.consortia() {
 		list.addf("%s: %s", words.consortium, c.Fingerprint)
 	}
-	return strings.Join(slices.Concat(list, r.aboutInvitation(), texts{words.hint}), "\n") + "\n"
+	return joinLines(slices.Concat(list, r.aboutInvitation(), texts{words.hint}), "\n") + "\n"
 }
 
 // aboutInvitation returns a note, if needed, that distinguishes the invitation fingerprint from the

@@ -71,14 +71,14 @@ func (c *Comparison) add(result comparison, text string) {
 	if c.Text != "" {
 		c.Text += "\n"
 	}
-	c.Text += text
+	c.Text += human.Inline(text)
 }
 
 // addUnshared lists the sessions that are in src but not in other. They do not affect c.Result.
 func (c *Comparison) addUnshared(src, other *source) {
 	for _, session := range src.sessions {
 		if !other.has(session) {
-			c.Text += fmt.Sprintf("\n%s: only %s has it, so it was not compared.", session.ID, src.name)
+			c.Text += fmt.Sprintf("\n%s: only %s has it, so it was not compared.", session.ID, human.Inline(src.name))
 		}
 	}
 }

@@ -84,6 +84,9 @@ func Uncut(text string) string {
 	return text
 }
 
+// Inline shows each line feed in text as \n, so that a file name in it cannot start a line.
+func Inline(text string) string { return strings.ReplaceAll(text, "\n", `\n`) }
+
 // OneLine joins the lines of an error message with semicolons. Combined errors, such as from
 // several servers, span multiple lines.
 func OneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }

@@ -27,13 +27,14 @@ func (t *Table) lines() []string {
 			if i == len(widths) {
 				widths = append(widths, 0)
 			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
+			widths[i] = max(widths[i], utf8.RuneCountInString(Inline(cell)))
 		}
 	}
 	lines := make([]string, len(t.rows))
 	for r, row := range t.rows {
 		var line strings.Builder
 		for i, cell := range row {
+			cell = Inline(cell)
 			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell))
 			if slices.Contains(left, i) {
 				cell, pad = pad, cell

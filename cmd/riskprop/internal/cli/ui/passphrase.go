@@ -85,7 +85,7 @@ func readTerminal(ctx context.Context, u *UI, prompt string) ([]byte, error) {
 	if err != nil {
 		return nil, errNoTerminal
 	}
-	u.prompt(prompt + ": ")
+	u.prompt(markBreaks(prompt) + ": ")
 	defer u.prompt("\n")
 	type answer struct {
 		text []byte

@@ -15,7 +15,7 @@ import (
 )
 
 // Table prints t to the main output, surrounded by blank lines.
-func (u *UI) Table(t *human.Table) { u.Say("\n%s", t) }
+func (u *UI) Table(t *human.Table) { u.Say("\n%s", ownLines(t.String())) }
 
 // Figure formats x for a table cell, with two decimals below 10, one below 100, and none otherwise.
 // It returns [human.Unknown] for zero, NaN and infinities.

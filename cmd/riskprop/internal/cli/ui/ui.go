@@ -7,7 +7,8 @@
 //   - On a terminal, the last line may be overwritten to show progress. Otherwise this progress
 //     line is omitted.
 //   - On a terminal, long lines are wrapped at spaces. Otherwise they are left intact.
-//   - Callers quote untrusted text, such as account ids, if it contains unprintable characters.
+//   - Control characters are escaped in all output. A line break in a warning, an error or an
+//     argument of [UI.Say] is marked, so that a file name cannot forge a line.
 //   - With --json-logs, messages become JSON lines on standard error. The --json object is
 //     unaffected.
 //   - With --quiet, progress and informational messages are suppressed; see [UI.Quiet].
@@ -31,6 +32,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/rs/zerolog"
+
+	"riskprop/party/human"
 )
 
 // UI serializes a command's writes to standard output and standard error. Once configured, it is
@@ -169,21 +172,22 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 		log.WithLevel(level).Msg(strings.TrimSpace(fmt.Sprintf(format, args...)))
 		return
 	}
-	w := u.out
-	if prefix != "" {
-		w = u.stderr
+	if prefix == "" {
+		u.print(u.out, layOut(sprintMarked(format, args)+"\n", columns(u.out)))
+		return
 	}
-	u.print(w, wrap(prefix+fmt.Sprintf(format, args...)+"\n", columns(w)))
+	u.print(u.stderr, wrap(prefix+markBreaks(fmt.Sprintf(format, args...))+"\n", columns(u.stderr)))
 }
 
-// Text prints text to the main output without appending a newline.
+// Text prints text to the main output without appending a newline. Its line breaks are not marked,
+// so the caller must pass users' text through [human.Inline] or quote it.
 func (u *UI) Text(text string) {
 	if !u.muted {
-		u.print(u.out, wrap(text, columns(u.out)))
+		u.print(u.out, layOut(text, columns(u.out)))
 	}
 }
 
-// prompt writes text to standard error unchanged.
+// prompt writes text to standard error without wrapping it.
 func (u *UI) prompt(text string) { u.print(u.stderr, text) }
 
 // Live reports whether the main output is a terminal that can show a progress line.
@@ -196,12 +200,21 @@ func (u *UI) Live() bool {
 // SetLive overrides terminal detection, for tests.
 func (u *UI) SetLive(live bool) { u.isTerminal = live }
 
-// print removes any progress line, and writes text to w.
+// ClearScreen clears the terminal, if the main output is one.
+func (u *UI) ClearScreen() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.isTerminal && !u.muted {
+		u.write(u.out, "\x1b[H\x1b[2J")
+	}
+}
+
+// print removes any progress line, and writes the escaped text to w.
 func (u *UI) print(w io.Writer, text string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.clear()
-	u.write(w, text)
+	u.write(w, escape(text))
 }
 
 // Show replaces the terminal's progress line with the formatted text. It does nothing without a
@@ -213,7 +226,7 @@ func (u *UI) Show(format string, args ...any) {
 		return
 	}
 	u.clear()
-	u.write(u.out, elide(fmt.Sprintf(format, args...), columns(u.out)))
+	u.write(u.out, elide(human.Inline(escape(fmt.Sprintf(format, args...))), columns(u.out)))
 	u.progressShown = true
 }
 
@@ -246,7 +259,7 @@ func (u *UI) JSON(v any) error {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.write(u.stdout, string(text)+"\n")
+	u.write(u.stdout, escape(string(text))+"\n")
 	return nil
 }
 

@@ -154,7 +154,7 @@ func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool 
 		}
 	}
 	if stories != nil {
-		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
+		u.Text("What the banks see only together:\n  " + strings.Join(stories, "\n  ") + "\n\n")
 	}
 	return stories != nil
 }

@@ -1,6 +1,9 @@
 package rounds
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Printer receives the lines of a view.
 type Printer interface {
@@ -12,7 +15,7 @@ type Buffer struct{ lines []string }
 
 // Say appends a line to the buffer.
 func (b *Buffer) Say(format string, args ...any) {
-	b.lines = append(b.lines, fmt.Sprintf(format, args...))
+	b.lines = append(b.lines, strings.Split(fmt.Sprintf(format, args...), "\n")...)
 }
 
 // Flush prints the buffered lines to out, and empties the buffer.

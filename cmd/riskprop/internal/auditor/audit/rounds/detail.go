@@ -30,13 +30,16 @@ func NewDetail(u Printer, selected func(audit.Event) bool) View {
 	return &detail{ui: u, selected: selected}
 }
 
-func (d *detail) Begin(s *session.Description) { d.title, d.round = title(s)+"\n", -1 }
+func (d *detail) Begin(s *session.Description) { d.title, d.round = title(s), -1 }
 
 func (d *detail) Event(e audit.Event) {
 	selected := d.selected(e)
 	if selected && e.Round != d.round {
 		d.End()
-		d.ui.Say("%sRound %d (%s), in the phase %s. %s", d.title, e.Round, e.Name, e.Phase, e.Purpose)
+		if d.title != "" {
+			d.ui.Say("%s", d.title)
+		}
+		d.ui.Say("Round %d (%s), in the phase %s. %s", e.Round, e.Name, e.Phase, e.Purpose)
 		d.title, d.round, d.shown = "", e.Round, true
 	}
 	if selected && e.Bytes > 0 {

@@ -15,10 +15,7 @@ import (
 	"riskprop/party/session"
 )
 
-const (
-	redrawEvery = time.Second     // keeps the displayed durations current
-	clearScreen = "\x1b[H\x1b[2J" // ANSI codes to move the cursor home and clear the screen
-)
+const redrawEvery = time.Second // keeps the displayed durations current
 
 // Screen displays a session's progress.
 type Screen struct {
@@ -38,7 +35,8 @@ func (s *Screen) Update(text string) {
 	switch {
 	case text == s.shown:
 	case s.UI.Live():
-		s.UI.Text(clearScreen + text)
+		s.UI.ClearScreen()
+		s.UI.Text(text)
 	default:
 		s.UI.Text(s.Now().UTC().Format(human.Time) + "\n" + text + "\n")
 	}
@@ -74,7 +72,7 @@ func (s Screen) Follow(ctx context.Context, t *session.Tracker) error {
 			case s.UI.Live() || !drawn:
 				s.draw(t)
 			default:
-				s.UI.Say("%s", strings.Join(t.Status(s.Now()).Sentences(), "\n"))
+				s.UI.Text(strings.Join(t.Status(s.Now()).Sentences(), "\n") + "\n")
 			}
 			return nil
 		case <-changed:
@@ -100,8 +98,6 @@ func (s Screen) draw(t *session.Tracker) {
 				human.Duration(s.Now().Sub(outage.Since).Seconds()), human.OneLine(outage.Err)) + text
 		}
 	}
-	if s.UI.Live() {
-		text = clearScreen + text
-	}
+	s.UI.ClearScreen()
 	s.UI.Text(text)
 }
