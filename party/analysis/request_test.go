@@ -513,3 +513,51 @@ func TestRequestCanBeFilledIn(t *testing.T) {
 		t.Errorf("%d fields", got)
 	}
 }
+
+func TestRequestFileNames(t *testing.T) {
+	t.Parallel()
+	const bulgarian = "Първа инвестиционна банка АД клон София Център"
+	longest := strings.Repeat("я", 36) // with "here-to-", the longest escaped name that fits
+	names := map[string]string{        // a pattern of the file name, by bank
+		"there":                         `there`,
+		"Bank A":                        `Bank\+A=\w{16}`,
+		"BANK A":                        `BANK\+A=\w{16}`,
+		"Bank/Ä":                        `Bank%2F%C3%84`,
+		"Bank/ä":                        `Bank%2F%C3%A4`,
+		longest:                         `(%D1%8F){36}`,
+		longest + "a":                   longest + `a=\w{16}`,
+		bulgarian:                       `Първа\+инвестиционна\+.*Център=\w{16}`,
+		strings.Repeat("銀", 99) + "1":   `銀+=\w{16}`,
+		strings.Repeat("銀", 99) + "2":   `銀+=\w{16}`,
+		"a" + strings.Repeat("𠀀", 99):   `a𠀀+=\w{16}`,
+		"a" + strings.Repeat("/:*", 33): `a\+=\w{16}`,
+	}
+	payments, cases := "", requestCases+"1,alert,H1,here,false\n"
+	for bank := range names {
+		payments += "T1," + bank + ",H1,here,100,2026-11-02\n"
+		cases += "1,payer,T1," + bank + ",true\n"
+	}
+	r := requestResult(t, config.Parameters{}, "here", requestScores, payments)
+	for _, sender := range []string{"here", strings.Repeat("h", schema.MaxName)} {
+		r.Run.Bank = sender
+		files, err := requestByNumber(r, requestFile(t, store.CasesFile, cases), []int{1}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := (disk.Output{Dir: t.TempDir(), New: true}).Write(files...); err != nil {
+			t.Fatal(err)
+		}
+		folded := make(map[string]bool)
+		for path, text := range requestTexts(t, files) {
+			folded[strings.ToLower(path)] = true
+			bank := strings.TrimSpace(text[strings.LastIndex(text, ",")+1:])
+			pattern := "^here-to-" + names[bank] + `\.csv$`
+			if sender == "here" && filepath.Ext(path) == ".csv" && !regexp.MustCompile(pattern).MatchString(path) {
+				t.Errorf("the request to %s is named %s", bank, path)
+			}
+		}
+		if len(folded) != 2*len(names) {
+			t.Errorf("%d distinct names, want %d", len(folded), 2*len(names))
+		}
+	}
+}
