@@ -123,7 +123,7 @@ func writeOriginal(path string, table io.Reader, like string, stamps []string) e
 		return errors.Join(err, w.Close())
 	}
 	finish := func(staged, original string) error {
-		return errors.Join(copyMode(like, staged), recordVersion(original, describe(staged)))
+		return errors.Join(copyMode(like, staged), recordVersion(original, content{}, describe(staged)))
 	}
 	return disk.Output{Shared: true}.Write(disk.File{Path: originalOf(path), Text: compress, BeforeRename: finish})
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // checksumsFile records the content with which riskprop wrote the tables of a results folder and
-// their originals. It maps each file name to its latest two versions, oldest first. Two are needed
+// their originals. It maps each file name to its versions, oldest first. A table needs two,
 // because the record is updated before the file is replaced, and a crash may come in between.
 const checksumsFile = ".riskprop-checksums.json"
 
@@ -43,7 +43,7 @@ func (t Tables) beforeRename(staged, path string, siblings map[string]disk.File)
 	if err := t.keepIfEdited(path, next); err != nil {
 		return err
 	}
-	if err := recordVersion(path, next); err != nil {
+	if err := recordVersion(path, describe(path), next); err != nil { // any edit has been moved away
 		return err
 	}
 	// The results are complete without an original, so a full disk must not cancel them now.
@@ -53,15 +53,18 @@ func (t Tables) beforeRename(staged, path string, siblings map[string]disk.File)
 	return nil
 }
 
-// recordVersion records next as the latest content of the file at path.
-func recordVersion(path string, next content) error {
+// recordVersion records that the file at path is about to get the content next. Until then it has
+// the content now, which is zero if the file is missing or cannot be trusted.
+func recordVersion(path string, now, next content) error {
 	dir, name := filepath.Split(path)
 	all := readChecksums(dir)
-	latest := all[name][max(0, len(all[name])-1):]
-	if slices.Contains(latest, next) {
+	if n := len(all[name]); n > 0 && all[name][n-1] == next {
 		return nil
 	}
-	all[name] = append(latest, next)
+	all[name] = []content{next}
+	if now.Size > 0 && now != next {
+		all[name] = []content{now, next}
+	}
 	data, _ := json.Marshal(all) // cannot fail for these field types
 	return Write(filepath.Join(dir, checksumsFile), data)
 }

@@ -74,6 +74,37 @@ func TestInterruptedReplacementLeavesNoCopy(t *testing.T) {
 	wantCopies(t)
 }
 
+func TestRepeatedInterruptionsKeepOnlyEdits(t *testing.T) {
+	for name, c := range map[string]struct {
+		prepare func() error
+		copies  []string
+	}{
+		"unedited":          {prepare: func() error { return nil }},
+		"without checksums": {prepare: func() error { return os.Remove(runDir + checksumsFile) }},
+		"edited":            {func() error { return Write(runDir+CasesFile, []byte("edit")) }, []string{"edit"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			newBank(t, nil)
+			replaceCases(t, writtenCases)
+			must(t, Write(runDir+GraphFile, []byte("graph")))
+			must(t, c.prepare())
+			for _, text := range []string{"second", "third", "third", writtenCases, "second", "fourth"} {
+				must(t, Write("staged", []byte(text)))
+				must(t, Tables{}.beforeRename("staged", runDir+CasesFile, nil))
+				wantCopies(t, c.copies...)
+			}
+			replaceCases(t, "last")
+			wantCopies(t, c.copies...)
+
+			must(t, Tables{}.beforeRename("staged", runDir+CasesFile, nil))
+			must(t, Write(runDir+CasesFile, []byte("later edit")))
+			replaceCases(t, "last")
+			replaceCases(t, "last")
+			wantCopies(t, append(c.copies, "later edit")...)
+		})
+	}
+}
+
 func TestFailedWriteLeavesTheEditInPlace(t *testing.T) {
 	newBank(t, map[string]string{runDir + ReportFile + "/folder": ""})
 	replaceCases(t, "first")
