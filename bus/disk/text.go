@@ -55,7 +55,8 @@ func checkText(path string, maxJSON int64) error {
 		}
 		plausible := bytes.ContainsAny(piece, "\r\n") && bytes.ContainsAny(piece, ",;\t<")
 		if isJSON {
-			plausible = info.Size() <= maxJSON && (i > 0 || piece[0] == '{') && bytes.Count(piece, []byte{'"'}) > 1000
+			marks := bytes.Count(piece, []byte{'"'}) + bytes.Count(piece, []byte(",\n")) // of strings or of numbers
+			plausible = info.Size() <= maxJSON && (i > 0 || piece[0] == '{') && marks > 1000
 		}
 		if !plausible || bytes.IndexByte(piece, 0) >= 0 {
 			return fmt.Errorf("%s is damaged (%d bytes): restore it from a backup", path, info.Size())

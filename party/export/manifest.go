@@ -17,6 +17,9 @@ import (
 // symlinkManifestDir is the subfolder in which Delta and Druid keep a table's manifests.
 const symlinkManifestDir = "_symlink_format_manifest"
 
+// maxListed limits a manifest's values and lines, each of which takes far more memory than text.
+const maxListed = 1 << 20
+
 var (
 	// manifestName matches the names of the files in which Redshift, Athena, Hive and Hadoop list a
 	// job's output files.
@@ -67,6 +70,11 @@ func readManifest(file string) (m manifest, err error) {
 	text, err := config.ReadFile(file, 16<<20)
 	if err != nil {
 		return m, fmt.Errorf("%w: copy the manifest again, or remove it to read the parts unchecked", err)
+	}
+	lines := max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r")))
+	if max(lines, bytes.Count(text, []byte(","))) > maxListed {
+		return m, fmt.Errorf("%s has more than %d values or lines: remove it to read the parts unchecked",
+			file, maxListed)
 	}
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	// Use a Decoder to ignore anything after the first JSON value.

@@ -132,3 +132,20 @@ func FuzzManifest(f *testing.F) {
 		}
 	})
 }
+
+func TestManifestWithTooManyValues(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "a.csv", payments)
+	for _, text := range []string{
+		`{"entries":[` + strings.Repeat("{},", maxListed+1) + "{}]}",
+		strings.Repeat("/a\n", maxListed+1),
+		"/a\n" + strings.Repeat("a\r", maxListed+1),
+	} {
+		write(t, "manifest", text)
+		if m, err := readManifest("manifest"); err == nil || m.Entries != nil {
+			t.Errorf("%.20q: %v, with %d entries", text, err, len(m.Entries))
+		}
+	}
+	must(t, os.Remove("manifest"))
+	wantList(t, "", "a.csv")
+}

@@ -11,6 +11,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"riskprop/bus/disk"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -23,6 +24,8 @@ const (
 	formatVersion    = 1
 
 	modelNotice = "SECRET: this file discloses which accounts are reported. It must not leave the bank."
+
+	maxValues = 50_000 // JSON values in a file; a model has at most 21,000, and 150 for each experience file
 )
 
 // header is the common header of model and experience files. It identifies the features they use.
@@ -87,7 +90,7 @@ func ParseModel(f ledger.File) (*Model, error) {
 	m := &stored.Model
 	m.repeats = stored.Repeats
 	m.file = f.Name
-	if stored.withChecksum().SHA256 != stored.SHA256 || !m.valid() {
+	if !m.valid() || stored.withChecksum().SHA256 != stored.SHA256 {
 		return nil, fmt.Errorf("%s: the model is damaged or was edited: restore it, or train again", f.Name)
 	}
 	return m, nil
@@ -131,7 +134,7 @@ func (x *Experience) valid() bool {
 func decode[T modelFile | Experience](f ledger.File, format string) (*T, error) {
 	text := bytes.TrimPrefix(f.Data, []byte("\uFEFF"))
 	var head header
-	err := json.Unmarshal(text, &head)
+	err := disk.DecodeJSON(text, &head, maxValues)
 	switch {
 	case err != nil || head.Format != format:
 		return nil, fmt.Errorf("%s is not a complete %s file in UTF-8: learn --save-model writes models (which are "+

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -167,6 +168,45 @@ func TestParseModelRefuses(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+// No list or map of a model may take much more memory than the file.
+func TestParseModelBoundsMemory(t *testing.T) {
+	for _, shape := range []string{
+		`"repeats":[*0]`, `"repeats":[*0],"repeats":[]`, `"experience":[*0]`, `"importance":[*0]`, `"features":[*0]`,
+		`"repeats":[{"members":[{"trees":[*0]}]}]`, `"repeats":[{"members":[{"trees":[[*0]]}]}]`,
+		`"experience":[{"weights":[*0]}]`,
+	} {
+		for _, count := range []int{maxValues - 10, 1 << 20} {
+			list := strings.Replace(shape, "*0", strings.Repeat("{},", count)+"{}", 1)
+			file := ledger.File{Data: []byte(`{"format":"riskprop model","version":1,` + list + "}")}
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			_, err := ParseModel(file)
+			runtime.ReadMemStats(&after)
+			if allocated := (after.TotalAlloc - before.TotalAlloc) >> 20; err == nil || allocated > 200 {
+				t.Errorf("%s with %d values: %v, after allocating %d MiB", shape, count, err, allocated)
+			}
+		}
+	}
+}
+
+func TestLargestModelOpens(t *testing.T) {
+	m := tinyModel()
+	tree := make([]node, 2*leaves-1)
+	for i := range leaves - 1 {
+		tree[i] = node{Feature: 99, Left: uint8(2*i + 1), Threshold: 1, Value: 1}
+	}
+	m.Features = make([]string, 100)
+	x := m.Experience[0]
+	x.Features, x.Weights = m.Features, make([]float64, m.profileWidth())
+	m.Experience = slices.Repeat(m.Experience, 64)
+	for i := range repeats * folds {
+		m.repeats[i/folds].Members[i%folds] = member{
+			Trees: slices.Repeat(forest{tree}, treeCount), Linear: make([]float64, 101), Profile: x.Weights,
+		}
+	}
+	must(ParseModel(ledger.File{Data: encoded(m)}))
 }
 
 // FuzzParseModel checks that an accepted model either scores every account or returns an error, and

@@ -1,6 +1,10 @@
 package store
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"riskprop/bus/disk"
+)
 
 // ExportFile records the observed versions of one export file.
 type ExportFile struct {
@@ -26,7 +30,8 @@ func (b Bank) exportFile(m Month) string { return b.stateFile(string(m), ".expor
 func (b Bank) ReadExport(m Month) map[string]ExportFile {
 	var r exportRecord
 	text, _ := readSmall(b.exportFile(m), 64<<20)
-	if json.Unmarshal(text, &r) != nil || r.Version != 1 {
+	const limit = 2_000_000 // more values than a genuine record of that size has
+	if disk.DecodeJSON(text, &r, limit) != nil || r.Version != 1 {
 		return nil
 	}
 	return r.Files

@@ -57,7 +57,7 @@ func DecodeOriginal(file io.Reader) (io.ReadCloser, error) {
 // the scores stay the same.
 func stamp(companion []byte) string {
 	var run map[string]json.RawMessage
-	if json.Unmarshal(companion, &run) == nil {
+	if DecodeRun(companion, &run) == nil {
 		delete(run, "superseded_by")
 		delete(run, "local")
 		companion, _ = json.Marshal(run) // cannot fail: the values were just decoded

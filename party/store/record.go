@@ -13,6 +13,9 @@ import (
 	"riskprop/schema"
 )
 
+// maxValues limits the parts of a JSON file that do not grow with the data; see [disk.DecodeJSON].
+const maxValues = 100_000
+
 // RecordFile returns the path of monthly.json in dir.
 func RecordFile(dir string) string { return filepath.Join(dir, recordFile) }
 
@@ -37,7 +40,7 @@ func ReadRecord(dir string) (step.Record, error) {
 func PeekRecord(dir string) (r step.Record, err error) {
 	data, err := disk.ReadText(RecordFile(dir))
 	if err == nil {
-		err = json.Unmarshal(data, &r)
+		err = disk.DecodeJSON(data, &r, maxValues, "undated")
 	}
 	return r, err
 }

@@ -96,7 +96,21 @@ func readRun(dir string, decode func(*Run, *json.Decoder) error) Run {
 	return r
 }
 
-func (r *Run) decode(d *json.Decoder) error { return d.Decode(r) }
+// DecodeRun decodes the text of a run.json into v. Only its two lists of edges may be long.
+func DecodeRun(text []byte, v any) error {
+	return disk.DecodeJSON(text, v, maxValues, "unconfirmed_income", "income_not_agreed")
+}
+
+// decodeNext decodes d's next value, all or part of a run.json, into v. It skips it if v is nil.
+func decodeNext(d *json.Decoder, v any) error {
+	var text json.RawMessage
+	if err := d.Decode(&text); err != nil || v == nil {
+		return err
+	}
+	return DecodeRun(text, v)
+}
+
+func (r *Run) decode(d *json.Decoder) error { return decodeNext(d, r) }
 
 func (r *Run) decodeHeader(d *json.Decoder) error {
 	wanted := map[json.Token]any{
@@ -105,8 +119,8 @@ func (r *Run) decodeHeader(d *json.Decoder) error {
 	}
 	_, err := d.Token() // the opening brace
 	for err == nil && len(wanted) > 0 && d.More() {
-		key, _ := d.Token() // Decode below reports any error
-		err = d.Decode(cmp.Or[any](wanted[key], new(json.RawMessage)))
+		key, _ := d.Token() // decodeNext below reports any error
+		err = decodeNext(d, wanted[key])
 		delete(wanted, key)
 		if key == "consortium" { // the optional attempt comes first
 			delete(wanted, "attempt")

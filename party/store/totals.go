@@ -86,7 +86,7 @@ func DecodeTotals(dir string) (Totals, error) {
 		return Totals{}, err
 	}
 	var t Totals
-	if json.Unmarshal(text, &t) != nil || t.Version > 1 {
+	if disk.DecodeJSON(text, &t, maxValues) != nil || t.Version > 1 {
 		return Totals{}, fmt.Errorf("%s %w", path, errInvalidTotals)
 	}
 	return t, nil
