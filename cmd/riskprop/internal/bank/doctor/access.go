@@ -15,13 +15,17 @@ import (
 	"riskprop/party/human"
 )
 
-const maxEntries = 100_000 // entries examined below one path; a configuration may lie in a large home folder
+const maxEntries = 100_000 // entries examined in each subfolder; a configuration may lie in a large home folder
 
 // checkAccess warns of files that the owner of the party's folders cannot read. That user runs the
 // service, which may not need these files, so they are not a failure.
 func (c *checker) checkAccess() {
 	o := owner.Of(owner.Paths(c.config, c.party)...)
-	if o == nil || (os.Geteuid() != 0 && os.Geteuid() != o.UID) {
+	if o == nil {
+		return
+	}
+	if os.Geteuid() != 0 && os.Geteuid() != o.UID {
+		c.unknown("access", "only root and the user %s can check which files that user can read", o.Name)
 		return
 	}
 	c.owner = o
@@ -32,8 +36,9 @@ func (c *checker) checkAccess() {
 	if c.party != nil && o.Contains(realPath(c.config)) { // otherwise, systemd may pass a copy of root's file
 		passphrase = realPath(c.party.Passphrase.File)
 	}
-	var paths []string
-	if err := runAs(o, func() { paths = unreadable(append([]string{exports, passphrase}, o.Folders...)) }); err != nil {
+	roots := append([]string{exports, passphrase}, o.Folders...)
+	var paths, unchecked []string
+	if err := runAs(o, func() { paths, unchecked = unreadable(roots, maxEntries) }); err != nil {
 		c.unknown("access", "root cannot check which files the user %s can read: %v", o.Name, err)
 		return
 	}
@@ -41,10 +46,15 @@ func (c *checker) checkAccess() {
 	for _, path := range paths {
 		if remedy := c.accessRemedy(path, exports, passphrase); remedy != "" {
 			byRemedy[remedy] = append(byRemedy[remedy], path)
+		} else {
+			unchecked = append(unchecked, path)
 		}
 	}
 	for _, remedy := range slices.Sorted(maps.Keys(byRemedy)) {
-		c.warn("access", remedy, "the user %s cannot read %s", o.Name, human.Uncut(human.Shorten(byRemedy[remedy])))
+		c.warn("access", remedy, "the user %s cannot read %s", o.Name, human.Shorten(byRemedy[remedy]))
+	}
+	if unchecked != nil {
+		c.unknown("access", "cannot tell whether the user %s can read all of %s", o.Name, human.Shorten(unchecked))
 	}
 }
 
@@ -77,10 +87,24 @@ func (c *checker) accessRemedy(path, exports, passphrase string) string {
 
 // unreadable returns the sorted paths of the files and folders at or below roots that the calling
 // thread may not read. It skips symbolic links, [disk.GroupMarker] and a file system's lost+found.
-func unreadable(roots []string) (paths []string) {
+//
+// It examines at most limit entries in each direct subfolder of a root. unchecked lists the
+// subfolders that have more, and the paths that could not be opened for another reason.
+func unreadable(roots []string, limit int) (paths, unchecked []string) {
 	for _, root := range roots {
-		entries := 0
+		subfolder, entries := root, 0
 		_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error { // never fails
+			if err == nil && entry.IsDir() && path != root && slices.Contains(roots, path) {
+				return fs.SkipDir // it has its own walk
+			}
+			if filepath.Dir(path) == root {
+				subfolder, entries = path, 0
+			}
+			if entries > limit {
+				unchecked = append(unchecked, subfolder)
+				return fs.SkipDir
+			}
+			entries++
 			if err == nil && entry.Type().IsRegular() {
 				var file *os.File
 				if file, err = os.Open(path); err == nil {
@@ -88,17 +112,18 @@ func unreadable(roots []string) (paths []string) {
 				}
 			}
 			name := filepath.Base(path)
-			if errors.Is(err, fs.ErrPermission) && name != "lost+found" && name != disk.GroupMarker {
+			switch {
+			case err == nil, errors.Is(err, fs.ErrNotExist), name == "lost+found", name == disk.GroupMarker:
+			case errors.Is(err, fs.ErrPermission):
 				paths = append(paths, path)
-			}
-			if entries++; entries > maxEntries {
-				return fs.SkipAll
+			default:
+				unchecked = append(unchecked, path)
 			}
 			return nil
 		})
 	}
 	slices.Sort(paths)
-	return slices.Compact(paths)
+	return slices.Compact(paths), slices.Compact(unchecked)
 }
 
 // realPath makes path absolute and resolves its links. It returns "" if path is empty or missing.

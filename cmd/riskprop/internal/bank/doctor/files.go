@@ -114,7 +114,9 @@ func (c *checker) checkData() {
 		}
 	}
 	dir, covers, err := c.dataDir()
-	if _, missing := os.Stat(dir); missing != nil && c.party.Monthly != nil {
+	_, statErr := os.Stat(dir)
+	missing := errors.Is(statErr, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission)
+	if missing && c.party.Monthly != nil {
 		c.ok("data", "not prepared yet: riskprop monthly --dry-run checks the export")
 		return
 	}
@@ -173,6 +175,9 @@ func (c *checker) checkCeiling(month string, accounts int) {
 		report = c.warn // only a warning, since the month may be over
 	}
 	if err != nil {
+		if c.party.Invitation != nil && len(c.party.Invitation.Ceilings()) > 0 {
+			c.unknown("ceiling", "cannot tell which max_accounts applies to the data: %v", err)
+		}
 		return
 	}
 	warnings, err := session.CheckAccounts(c.party.Name, accounts)
@@ -231,7 +236,9 @@ func (c *checker) checkScores() {
 		at = filepath.Dir(at)
 		free, err = c.free(at)
 	}
-	if err == nil && free < c.resultsSize {
+	if err != nil {
+		c.unknown("room", "cannot measure the free space for %s: %v", c.party.Scores, err)
+	} else if free < c.resultsSize {
 		c.warn("room", "free up disk space, or set scores to a folder on another disk",
 			"the results of a run need %s, but the disk that holds %s has only %s free",
 			human.Size(c.resultsSize), c.party.Scores, human.Size(free))
@@ -253,12 +260,12 @@ func (c *checker) checkKeys(ctx context.Context) {
 		return
 	}
 	c.checkPrivate("keys", c.party.Keys)
-	shares, err := filepath.Glob(c.party.ShareFile("*"))
-	if err != nil || c.roster == nil {
-		return // the path is an invalid glob pattern, or a missing consortium was already reported
+	if c.roster == nil {
+		return // a missing consortium was already reported
 	}
-	for _, path := range shares {
-		c.checkShare(ctx, path)
+	shares, _ := fs.Glob(os.DirFS(c.party.Keys), filepath.Base(c.party.ShareFile("*"))) // the pattern is valid
+	for _, name := range shares {
+		c.checkShare(ctx, filepath.Join(c.party.Keys, name))
 	}
 }
 

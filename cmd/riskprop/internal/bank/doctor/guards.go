@@ -99,7 +99,7 @@ func (s *guardCheck) add(ctx context.Context, log bus.Log, head bus.Record) erro
 		return nil
 	}
 	if _, err := os.Stat(s.party.Store().Watermark(at.Proto, at.Session).Path); !errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return err
 	}
 	if at.Proto == schema.Keygen || !s.forgotten.Has(s.monthOf(ctx, log, at)) {
 		s.unmarked = append(s.unmarked, at.Session)

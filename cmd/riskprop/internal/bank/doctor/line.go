@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -185,30 +186,34 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 			}
 		}
 	}
-	if subject := l.firstMissing(ctx, confirmed); subject != "" {
+	switch subject, err := l.firstMissing(ctx, slices.Concat(confirmed, unconfirmed)); {
+	case err != nil:
+		l.unknown("store", "not all of the latest records were checked: %v", err)
+	case slices.Contains(confirmed, subject):
 		l.fail("store", findDamage,
 			"the server cannot read %s, which its sender has signed: a store may be damaged", subject)
-	} else if subject := l.firstMissing(ctx, unconfirmed); subject != "" {
+	case subject != "":
 		l.warn("store", "ask the operator to run riskprop log check, which detects a damaged store",
 			"the server cannot read %s, which its sender has signed but may never have written", subject)
 	}
 }
 
-// firstMissing returns the first of subjects under which the log has no record, or "" if there is
-// none or ctx is done.
-func (l *logCheck) firstMissing(ctx context.Context, subjects []string) string {
-	absent := func(subject string) bool {
-		_, err := l.log.Get(ctx, subject)
-		return errors.Is(err, bus.ErrNone)
-	}
+// firstMissing returns the first of subjects under which the log has no record, or "" if it finds
+// none. In that case, it returns an error if it could not check them all.
+func (l *logCheck) firstMissing(ctx context.Context, subjects []string) (_ string, failure error) {
 	for _, subject := range subjects {
-		if ctx.Err() != nil || !absent(subject) {
-			continue
+		if ctx.Err() != nil {
+			return "", ctx.Err()
 		}
-		time.Sleep(500 * time.Millisecond)
-		if absent(subject) { // second try, in case a replica was lagging
-			return subject
+		_, err := l.log.Get(ctx, subject)
+		if errors.Is(err, bus.ErrNone) { // try again, in case a replica was lagging
+			time.Sleep(500 * time.Millisecond)
+			_, err = l.log.Get(ctx, subject)
 		}
+		if errors.Is(err, bus.ErrNone) {
+			return subject, nil
+		}
+		failure = cmp.Or(failure, err)
 	}
-	return ""
+	return "", failure
 }

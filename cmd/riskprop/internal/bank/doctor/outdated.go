@@ -13,8 +13,11 @@ import (
 // checkVersions reports a session file or a month that can no longer start. If the log is readable,
 // the open months come first, because the step for the oldest also upgrades the later ones.
 func (c *checker) checkVersions(ctx context.Context, readable bool) {
-	session, err := config.LoadSession(cmp.Or(c.session, c.party.Session))
-	if err == nil && !session.Verified() {
+	path := cmp.Or(c.session, c.party.Session)
+	session, err := config.LoadSession(path)
+	if err != nil && path != "" {
+		c.unknown("version", "cannot check the session file: %v", err)
+	} else if err == nil && !session.Verified() {
 		c.warn("version", "a session that has finished needs no step", "%s", session.Notice())
 	}
 	v := c.party.Invitation
