@@ -124,7 +124,7 @@ func (r *Result) ReadHistory(dir string) {
 
 // linkedRun returns the folder recorded as [Earned.Previous] by the run in dir, or "".
 func linkedRun(dir string) string {
-	var e Earned
+	var e struct{ Previous string }
 	text, _ := disk.ReadText(filepath.Join(dir, store.EarnedFile)) // an unreadable file ends the chain of runs
 	if json.Unmarshal(text, &e) != nil || e.Previous == "" {
 		return ""

@@ -2,7 +2,6 @@ package analysis
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"slices"
@@ -41,7 +40,7 @@ func readFrozen(run store.Run) (f frozen, state string) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return frozen{}, stateUnrecorded
-	case err != nil, json.Unmarshal(text, &f) != nil, f.Version != 1, f.Data != run.Data.Digest:
+	case err != nil, disk.DecodeJSON(text, &f, 16_000_000) != nil, f.Version != 1, f.Data != run.Data.Digest:
 		return frozen{}, stateDamaged
 	case f.Known == nil:
 		f.Known = make(map[string][]ledger.Outcome)

@@ -169,7 +169,7 @@ func (j *joiner) review(ctx context.Context) error {
 		changes = withoutSettings(changes)
 	}
 	sayTerms(j.UI, v, j.party.Invitation)
-	j.Say("%s", strings.Join(changes, "\n"))
+	j.Text(strings.Join(changes, "\n") + "\n")
 	warnOfSimilarNames(j.UI, j.report.Members)
 	for _, w := range warnings {
 		j.Warn("%s, %s", w.Phrase(), w.Detail)

@@ -233,7 +233,7 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	path := filepath.Join(string(c.Out), name)
 	u.Say("Wrote the accounts (consortium fingerprint %s) to %s. "+
 		"Give it to the servers' administrator.", consortium.Fingerprint(), path)
-	u.Say("%s", guide)
+	u.Text(guide + "\n")
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": []string{path}})
 }
 
