@@ -21,6 +21,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 )
 
 // Limits on table input.
@@ -296,6 +297,9 @@ func (r *Reader) stop(err error) error {
 // accept makes a record the current row, unless it is malformed.
 func (r *Reader) accept(record Record) error {
 	cells := record.Cells
+	if err := r.checkDelimiter(cells); err != nil {
+		return err
+	}
 	if at := slices.IndexFunc(record.stray, r.Uses); at >= 0 {
 		if cell := cells[record.stray[at]]; cell != "" && cell[0] != '"' {
 			return errors.New("a quote within a field: put the field in quotes and double the quotes inside")
@@ -329,6 +333,23 @@ func (r *Reader) accept(record Record) error {
 
 var errOpenQuote = errors.New(
 	"unterminated quoted field: add a closing quote just before the delimiter or the end of the line")
+
+// checkDelimiter returns an error if cells are too few for a row, but another delimiter would split
+// them into enough.
+func (r *Reader) checkDelimiter(cells []string) error {
+	needed := cmp.Or(r.MinWidth, r.namedWidth)
+	if r.text == nil || len(cells) >= needed {
+		return nil
+	}
+	line := strings.Join(cells, "")
+	for _, other := range ";\t|," {
+		if other != r.Delimiter && strings.Count(line, string(other))+1 >= needed {
+			return fmt.Errorf("the line is separated by %q, but the header by %q: separate all lines by %[2]q",
+				other, r.Delimiter)
+		}
+	}
+	return nil
+}
 
 // checkWidth validates the field count of record. Unless MinWidth is set, all data rows must have
 // the same count, including trailing empty fields. One wider row suggests that an unquoted

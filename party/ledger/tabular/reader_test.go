@@ -303,3 +303,31 @@ func FuzzReader(f *testing.F) {
 		}
 	})
 }
+
+func TestLineWithAnotherDelimiter(t *testing.T) {
+	for _, c := range []struct{ own, other, line string }{
+		{",", ";", "A1;reported;2026-10-01"},
+		{",", ";", `"A1";"reported";"2026-10-01"`},
+		{",", ";", "A1;0,5;2026-10-01"},
+		{",", "\t", "A1\treported\t2026-10-01"},
+		{";", ",", "A1,reported,2026-10-01"},
+	} {
+		next := func(line string) error {
+			text := strings.ReplaceAll("id,label,date\n", ",", c.own) + strings.Repeat(line+"\n", 5)
+			r, err := NewReader("t", strings.NewReader(text),
+				Options{IsHeader: HasColumns("id", "label")})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return r.Next()
+		}
+		want := fmt.Sprintf("separated by %q, but the header by %q", c.other[0], c.own[0])
+		err := next(c.line)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "A1") {
+			t.Errorf("%s: %v", c.line, err)
+		}
+		if err := next(strings.NewReplacer(c.other, c.own, "0,5", "0.5").Replace(c.line)); err != nil {
+			t.Errorf("%s, corrected: %v", c.line, err)
+		}
+	}
+}
