@@ -126,8 +126,9 @@ func (b *Builder) buildEarlier(ctx context.Context, month store.Month, next step
 		return err
 	}
 	if _, same := b.Exports.contentDigest(month, b.Folders.Dir(month), record); !same {
-		return fmt.Errorf("%w. Add that month's layout under sources in %s, export the month again, "+
-			"or move %s away to continue without it", failure, b.Config.Monthly.Mapping, b.Exports.dir(month))
+		return fmt.Errorf("%w. Correct the mapping %s (if only that month has other columns, add them under "+
+			"sources), export the month again, or move %s away to continue without it",
+			failure, b.Config.Monthly.Mapping, b.Exports.dir(month))
 	}
 	record.Refused = next.Inputs.Export
 	b.refused[month] = record.Refused

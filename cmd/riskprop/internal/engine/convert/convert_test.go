@@ -288,7 +288,8 @@ accounts: {id: id, score: score}
 		`account "2" of bank "a" receives money on line 2 but is not in any accounts table`)
 	prepare(t, text, "id;score\n1;1\n", "from;to;amount\n1;2;1\n").wantProblem(t, "--scores")
 	prepare(t, text, "id;score\n1;25\n", "from;to;amount\n1;1;1\n").wantProblem(t,
-		`t1.csv:2: column score: the score must be between 0 and 1 (rescale the column, or remove it), found "25"`)
+		`t1.csv:2: column score: the score must be between 0 and 1 (rescale the column, or `+
+			`remove accounts.score from the mapping to score by cash), found "25"`)
 	prepare(t, text, "id;score\n1;1\n1;0\n", "from;to;amount\n1;1;1\n").
 		wantProblem(t, `t1.csv:3: column id: duplicate account with different values`)
 }

@@ -216,7 +216,7 @@ func (c *cursor) score() string {
 	text := c.text(columns.ListScore)
 	x, err := tabular.ParseScore(text)
 	if err != nil || x < 0 || x > 1 {
-		remedy := "remove it"
+		remedy := "remove accounts.score from the mapping to score by cash"
 		if c.isScoreList {
 			remedy = sniff.ChooseColumn
 		}

@@ -201,3 +201,19 @@ func FuzzSuggest(f *testing.F) {
 		}
 	})
 }
+
+// A draft works as written if the risk column is not a score, and mapping that column is refused.
+func TestSuggestOmitsInvalidScores(t *testing.T) {
+	const payments = "from,to,amount,date\n1,2,3,2026-10-01\n2,1,6,2026-10-30\n"
+	for _, customers := range []string{"account,risk\n1,LOW\n2,HIGH\n", "account,risk\n1,25\n2,80\n"} {
+		t.Chdir(t.TempDir())
+		write(t, "payments.csv", payments)
+		write(t, "customers.csv", customers)
+		draft := runWith(t, Options{Suggest: true, Files: []string{"payments.csv", "customers.csv"}}).stdout
+		prepare(t, draft, payments, customers).wantSuccess(t)
+		got := prepare(t, strings.Replace(draft, "# score: risk", "score: risk", 1), payments, customers)
+		if got.err == nil || !strings.Contains(got.stderr, "remove accounts.score from the mapping") {
+			t.Errorf("%v: %s", got.err, got.stderr)
+		}
+	}
+}

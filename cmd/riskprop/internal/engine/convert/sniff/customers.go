@@ -100,7 +100,7 @@ func (d *draft) accounts(lists []*sample, own string) {
 	if needsBank {
 		d.column("bank", d.byName(listBankRole))
 	}
-	d.column("score", d.score())
+	d.score()
 	d.column("business", d.byName(businessRole))
 	d.unusedColumns()
 	for _, s := range lists {
@@ -113,19 +113,18 @@ func (d *draft) accounts(lists []*sample, own string) {
 	}
 }
 
-// score returns the score column of a customer list. It also accepts a column whose values are not
-// from 0 to 1, so that the converter refuses them instead of silently scoring by cash.
-func (s *sample) score() choice {
-	if c := s.byName(scoreRole); c.profile != nil {
-		return c
+// score drafts the score column of a customer list. A column whose values are not from 0 to 1 is
+// only offered in a comment, since the converter would refuse it.
+func (d *draft) score() {
+	if d.column("score", d.byName(scoreRole)) != nil {
+		return
 	}
 	lenient := scoreRole
 	lenient.strict = false
-	c := s.byName(lenient)
-	if c.profile != nil {
-		c.warning = "the values are not from 0 to 1: rescale them, or remove this line to score by cash"
+	if c := d.byName(lenient); c.profile != nil {
+		d.add("  # score: "+scalar(c.name), "its values are not from 0 to 1, so the scores come from cash; "+
+			"to use it, export it in that range")
 	}
-	return c
 }
 
 // listRows is how many rows of a customer list are searched for dates and amounts.
