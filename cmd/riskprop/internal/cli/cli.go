@@ -114,6 +114,9 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		u.Quiet(outputIsAnswer)
 	}
 	u.SetVerbose(line.Verbose)
+	if a := newAdviser(command, &line); a != nil {
+		u.Complete = a.complete
+	}
 	for _, flag := range ambiguousAmount.FindAllString(strings.Join(args, " "), -1) {
 		u.Warn("%s is read as a decimal fraction: write thousands without a separator", flag)
 	}

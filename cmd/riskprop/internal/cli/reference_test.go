@@ -46,7 +46,8 @@ const referenceIntroduction = "The `help` command prints the same flags and exam
 // referenceConventions is Markdown with apostrophes in place of backticks, which a raw string
 // cannot contain. TestCLIReference converts them, except in possessives.
 const referenceConventions = `
-Wherever '--config' names a party's configuration, it also accepts the folder that contains 'config.yaml'.
+Wherever '--config' names a party's configuration, it also accepts the folder that contains 'config.yaml'. If you
+pass '--config', the commands that messages tell you to run include it. Commands for other parties do not.
 
 ## Output
 

@@ -156,7 +156,7 @@ func (c *checker) checkAll(ctx context.Context) {
 
 // add records a finding and prints it.
 func (c *checker) add(v verdict, check, remedy, format string, args ...any) {
-	f := finding{check, v, fmt.Sprintf(format, args...), remedy}
+	f := finding{check, v, c.ui.Complete(fmt.Sprintf(format, args...)), c.ui.Complete(remedy)}
 	c.Findings = append(c.Findings, f)
 	switch v {
 	case verdictFailed:

@@ -135,11 +135,11 @@ func (c *checker) checkData() {
 	}
 	l, err := input.Read(config.Parameters{}.Rules().Compacted(), c.party.Name, c.roster.Names())
 	if err != nil {
-		flags := "--config " + human.ShellWord(c.config)
+		command := "riskprop check"
 		if c.session != "" {
-			flags += " --session " + human.ShellWord(c.session)
+			command += " --session " + human.ShellWord(c.session)
 		}
-		c.report("data", "fix the file: riskprop check "+flags+" lists its problems", err)
+		c.report("data", "fix the file: "+command+" lists its problems", err)
 		return
 	}
 	c.resultsSize = analysis.Size(len(l.Accounts))

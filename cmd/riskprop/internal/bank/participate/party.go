@@ -54,5 +54,6 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		outcome = new(s.outcome(err))
 		outcome.Reason = err.Error()
 	}
+	outcome.Reason = u.Complete(outcome.Reason)
 	return errors.Join(err, u.Report(report{outcome, usage.CPU(), usage.Peak()}))
 }

@@ -49,6 +49,10 @@ type UI struct {
 	verbose      bool
 	collected    *[]string // if non-nil, messages are appended here instead of printed
 
+	// Complete adds the user's -c flag to the commands that a message recommends. The UI applies it
+	// to all messages, so commands call it only for JSON results. Set it before the command runs.
+	Complete func(text string) string
+
 	mu            sync.Mutex
 	isTerminal    bool // whether the main output is a terminal
 	progressShown bool // whether a progress line is on screen
@@ -58,6 +62,7 @@ type UI struct {
 // New returns a UI that calls fail if a write to stdout returns an error.
 func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
 	u := &UI{stdout: stdout, stderr: stderr, fail: fail, out: stdout}
+	u.Complete = func(text string) string { return text }
 	if file, ok := stdout.(*os.File); ok {
 		info, err := file.Stat()
 		// The null device is also a character device, but treating it as a terminal is harmless.
@@ -168,22 +173,23 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 		*u.collected = append(*u.collected, fmt.Sprintf(format, args...))
 		return
 	}
+	text := u.Complete(fmt.Sprintf(format, args...))
 	if log := u.log.Load(); log != nil {
-		log.WithLevel(level).Msg(strings.TrimSpace(fmt.Sprintf(format, args...)))
+		log.WithLevel(level).Msg(strings.TrimSpace(text))
 		return
 	}
 	if prefix == "" {
-		u.print(u.out, layOut(sprintMarked(format, args)+"\n", columns(u.out)))
+		u.print(u.out, layOut(u.Complete(sprintMarked(format, args))+"\n", columns(u.out)))
 		return
 	}
-	u.print(u.stderr, wrap(prefix+markBreaks(fmt.Sprintf(format, args...))+"\n", columns(u.stderr)))
+	u.print(u.stderr, wrap(prefix+markBreaks(text)+"\n", columns(u.stderr)))
 }
 
 // Text prints text to the main output without appending a newline. Its line breaks are not marked,
 // so the caller must pass users' text through [human.Inline] or quote it.
 func (u *UI) Text(text string) {
 	if !u.muted {
-		u.print(u.out, layOut(text, columns(u.out)))
+		u.print(u.out, layOut(u.Complete(text), columns(u.out)))
 	}
 }
 

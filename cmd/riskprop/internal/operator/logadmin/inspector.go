@@ -75,7 +75,7 @@ func (x *inspector) problem(format string, args ...any) {
 	x.problems++
 	if x.problems <= maxProblems {
 		x.ui.Warn(format, args...)
-		x.report.Problems = append(x.report.Problems, fmt.Sprintf(format, args...))
+		x.report.Problems = append(x.report.Problems, x.ui.Complete(fmt.Sprintf(format, args...)))
 	}
 }
 
