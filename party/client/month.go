@@ -5,10 +5,12 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/month"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -17,11 +19,13 @@ import (
 // MonthTerms converts t to the form that [month.Fold] uses. The result has no members if the month
 // precedes the invitation's first edition.
 func MonthTerms(t config.Terms) month.Terms {
+	start, _ := time.Parse(dates.MonthLayout, t.Month) // the terms have a valid month
 	terms := month.Terms{
 		Month: t.Month, Session: t.Session.ID, Deadline: max(0, t.Session.Deadline.Unix()),
 		Retries: t.Version >= 2, Edition: uint32(t.Edition), Digest: t.Digest,
 		VerifiedKey: schema.VersionFeatures(t.Session.Version).VerifiedKey,
 		Outdated:    t.Outdated(),
+		End:         start.AddDate(0, 1, 0).Unix(),
 	}
 	if t.Consortium != nil {
 		terms.Members = t.Consortium.Roster().Names()

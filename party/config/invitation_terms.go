@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/tools/txtar"
 
@@ -54,6 +55,9 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	result.Digest = result.excerpt.digest()
 	return result, nil
 }
+
+// Expired reports whether the month's deadline has passed.
+func (t Terms) Expired() bool { return Review{Now: time.Now()}.expired(t.Session) }
 
 // monthTerms reads the session fields that are not part of the manifest: ceilings, mean_score and
 // start_by.

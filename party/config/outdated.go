@@ -82,7 +82,8 @@ func (v *Invitation) FirstOutdated(from string) (t Terms, found bool) {
 // keptRepeats returns the repeated months that a new template from the given month on upgrades
 // instead of cancelling, because a cancelled repeat that has run would bring back the result that it
 // replaced. These are the repeats that were offered under outdated terms, or all if the month from
-// is outdated.
+// is outdated. If the deadline of from has passed, the template is meant to extend it, and the
+// repeats of later months are kept too.
 func (v *Invitation) keptRepeats(from string) []string {
 	if v.text == nil {
 		return nil
@@ -91,7 +92,8 @@ func (v *Invitation) keptRepeats(from string) []string {
 	isUpgrade := err == nil && first.Outdated()
 	return slices.DeleteFunc(v.Repeated(), func(month string) bool {
 		wasOutdated := func(t Terms) bool { return t.Outdated() && t.Session.ID == v.repeatedAs(month) }
-		return month < from || !(isUpgrade || slices.ContainsFunc(v.History(month), wasOutdated))
+		followsExpired := err == nil && first.Expired() && month > from
+		return month < from || !(isUpgrade || followsExpired || slices.ContainsFunc(v.History(month), wasOutdated))
 	})
 }
 

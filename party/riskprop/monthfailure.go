@@ -90,20 +90,35 @@ func (f monthFailure) whyHeld(s step.Snapshot) error {
 
 func (f monthFailure) explainLate(s step.Snapshot) error {
 	deadline := f.Session.Deadline.Format(human.Time)
+	advice := f.lateAdvice(s)
 	switch aborted, _ := errors.AsType[*party.Aborted](f.sessionErr); {
 	case aborted != nil && aborted.Code == schema.AbortDeadline:
-		return fmt.Errorf("%w: %s", f.sessionErr, f.repeat)
+		return fmt.Errorf("%w: %s", f.sessionErr, advice)
 	case s.Fold == nil:
-		return fmt.Errorf("%w: %s has no complete export, and %s ended at %s",
-			ErrLate, inputs.ExportDir(f.Config, f.month), f.session, deadline)
+		return fmt.Errorf("%w: %s has no complete export, and %s ended at %s: %s",
+			ErrLate, inputs.ExportDir(f.Config, f.month), f.session, deadline, advice)
 	case f.DryRun:
-		return fmt.Errorf("the deadline of %s passed at %s: %s", f.session, deadline, f.repeat)
+		return fmt.Errorf("the deadline of %s passed at %s: %s", f.session, deadline, advice)
 	}
 	view := s.Fold.View(s.Terms.Deadline)
 	if awaited, _ := awaitedBy(f.Config.Name, view); awaited != nil && !view.HasLaterEdition() {
 		deadline += ", while waiting for " + human.List(awaited)
 	}
-	return fmt.Errorf("%w (deadline %s): %s", ErrLate, deadline, f.repeat)
+	return fmt.Errorf("%w (deadline %s): %s", ErrLate, deadline, advice)
+}
+
+// lateAdvice tells how the month can still run after its deadline.
+func (f monthFailure) lateAdvice(s step.Snapshot) string {
+	switch {
+	case len(s.Sent) > 0:
+		return f.repeat
+	case s.Fold == nil:
+		return "if no bank has sent scores for it, " + s.Terms.ExtensionAdvice(s.Now)
+	}
+	if view := s.Fold.View(max(s.Now, s.Terms.Deadline+1)); view.Phase == month.PhaseExpired {
+		return view.Action
+	}
+	return f.repeat
 }
 
 func (f monthFailure) whySpent(s step.Snapshot, session string) error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"riskprop/bus/jet"
@@ -33,10 +34,20 @@ func (r *run) useMonth(ctx context.Context, month string) error {
 	expected := r.logOf(month)
 	log := r.live.Load().Sibling(expected.Name)
 	if exists, err := log.Answers(ctx, expected.Members); !exists {
-		return cmp.Or(err, monitor.Absence(r.party, expected.Name))
+		return cmp.Or(err, r.absence(month, expected.Name))
 	}
 	r.useLog(log)
 	return nil
+}
+
+// absence returns the error for month's missing log. No log is created after a month's deadline.
+func (r *run) absence(month, log string) error {
+	err := monitor.Absence(r.party, log)
+	retired, _ := r.party.HasHeads(log) // on error, assume that the log is not retired
+	if terms, invalid := r.party.Invitation.Terms(month); invalid == nil && terms.Expired() && !retired {
+		return fmt.Errorf("%w. %s", err, client.MonthTerms(terms).LateNotice(r.screen.Now().Unix()))
+	}
+	return err
 }
 
 // logOf returns the log name and members for month.
