@@ -419,3 +419,36 @@ func TestChangeAServerSetting(t *testing.T) {
 		t.Errorf("the new configuration is\n%s", got)
 	}
 }
+
+// The operator's invitation does not show which open months have run, so the hint offers each.
+func TestHintNamesAllOpenMonths(t *testing.T) {
+	for _, change := range []string{"--codes three.yaml", "--session edited.yaml", "--codes three.yaml" + threeBanks} {
+		w := newWorkspace(t)
+		w.write("run.yaml", w.read("run.yaml")+"deadline: 70d after MONTH\n")
+		w.start("--from " + month(-6))
+		before := w.terms("a", month(-2)).Digest
+		hint := w.find(w.invite(change), `(.*keeps its terms.*)`)
+		if strings.Contains(hint, month(-5)) || !strings.Contains(hint, "--from "+month(-1)) {
+			t.Error(hint)
+		}
+		w.invite(change + " " + w.find(hint, "(--from "+month(-2)+")"))
+		if w.terms("a", month(-2)).Digest == before {
+			t.Errorf("%s: the open month keeps its terms", change)
+		}
+	}
+}
+
+// After start_by, three of four banks could use up the only run of a pilot's month.
+func TestStartByHasPassed(t *testing.T) {
+	w := newWorkspace(t)
+	template := w.read("run.yaml")
+	w.write("run.yaml", template+"start_by: 10d after MONTH\ndeadline: 200d after MONTH\n")
+	first := "invite -c op --server tls://127.0.0.1:1 --session run.yaml --from " + month(-3) + fourBanks
+	advice := clitest.MustRun(t, strings.Fields(first)...)
+	w.write("TEMPLATE", template+w.find(advice, `with "(deadline: .*)" and no start_by`)+"\n")
+	again := clitest.MustRun(t, strings.Fields(w.find(advice, `must run riskprop (invite .* TEMPLATE)`))...)
+	terms := w.terms("a", month(-3))
+	if terms.Spare() != 0 || terms.Expired() || strings.Contains(again, "has passed.") {
+		t.Errorf("%+v: %s", terms, again)
+	}
+}

@@ -98,14 +98,6 @@ type joiner struct {
 	report     joinReport
 }
 
-// configFlag returns the -c flag for a suggested command, or "" for the default configuration.
-func (j *joiner) configFlag() string {
-	if j.file == "config.yaml" {
-		return ""
-	}
-	return " -c " + human.ShellWord(j.file)
-}
-
 // joinReport is the --json output of invite and join.
 type joinReport struct {
 	Fingerprint string   `json:"fingerprint"`
@@ -304,8 +296,7 @@ func (j *joiner) createMonthlyFiles(ctx context.Context) error {
 	}
 	draft = periodAllLine.ReplaceAll(draft, []byte("  period: month"))
 	draft = j.withoutRates(draft, filepath.Base(months[0]))
-	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly%s --dry-run.",
-		m.Mapping, from, j.configFlag())
+	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly --dry-run.", m.Mapping, from)
 	return disk.Create(m.Mapping, redundantMappingLines.ReplaceAll(draft, nil), disk.Secret)
 }
 

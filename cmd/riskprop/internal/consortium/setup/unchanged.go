@@ -2,10 +2,13 @@ package setup
 
 import (
 	"bytes"
+	"slices"
+	"strings"
 	"time"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/human"
 )
 
@@ -25,7 +28,7 @@ func (o InviteOptions) warnOfFrom(j *joiner, a config.Amendment) {
 			"have the parties join only when the change is to take effect", o.From)
 	case o.From < first:
 		j.Warn("--from %s adds no month before the invitation's first month, %s: to start earlier, run "+
-			"riskprop invite%s --from %[1]s with nothing else", o.From, first, j.configFlag())
+			"riskprop invite --from %[1]s with nothing else", o.From, first)
 	case !sameTerms(before, j.invitation, o.From):
 	case !setsTerms && before.Digest() == j.invitation.Digest():
 		j.Warn("--from %s has no effect by itself: add the public files, --session, --codes or --log "+
@@ -78,8 +81,12 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) 
 	}
 	unchanged := before.Digest() == after.Digest()
 	last, err := after.Terms("last")
-	isOpen := err == nil && last.Consortium != nil &&
-		(last.Session.Deadline.IsZero() || time.Now().Before(last.Session.Deadline))
+	choices := openMonthFlags(after)
+	isOpen := err == nil && choices != nil
+	from := strings.Join(choices, " or ")
+	if len(choices) > 1 {
+		from = "the first month that has not run (see riskprop status), such as " + from
+	}
 	var outdated []string
 	if isOpen && o.Files != nil && (o.From == "" || unchanged) {
 		outdated = withFormerKeys(last.Consortium, after.Consortium())
@@ -91,15 +98,29 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) 
 		}
 	case outdated != nil:
 		u.Warn("%s keeps its terms, with the former keys of %s: unless its session has begun, "+
-			"run this same command with --from %[1]s", last.Month, human.List(outdated))
+			"run this same command with %s", last.Month, human.List(outdated), from)
 	case unchanged:
 		if o.Session+o.Codes+o.Accounts+o.From == "" && o.Files == nil {
 			u.Note("to apply an edited file, name it with --session or --codes")
 		}
 	case isOpen && o.From == "" && (o.Session+o.Codes != "" || len(o.Files) > 1):
-		u.Note("%s keeps its terms: to change them too, run this same command with --from %[1]s, "+
-			"or with --repeat %[1]s if it has run", last.Month)
+		u.Note("every month up to %s keeps its terms: to change them too, run this same command with %s; "+
+			"a month that has run needs --repeat instead", last.Month, from)
 	}
+}
+
+// openMonthFlags returns a --from flag for each of the last few months that can still run under v,
+// oldest first. Only the log shows which of them have run.
+func openMonthFlags(v *config.Invitation) (flags []string) {
+	const limit = 4
+	for ago := range limit {
+		t, err := v.Terms(dates.AddMonths(dates.LastMonth(time.Now()), -ago))
+		if err != nil || t.Consortium == nil || t.Expired() {
+			break
+		}
+		flags = slices.Insert(flags, 0, "--from "+t.Month)
+	}
+	return flags
 }
 
 // withFormerKeys returns the members of c that have other signing or sealing keys in latest. A new
