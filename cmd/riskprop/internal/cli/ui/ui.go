@@ -173,16 +173,15 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 		*u.collected = append(*u.collected, fmt.Sprintf(format, args...))
 		return
 	}
-	text := u.Complete(fmt.Sprintf(format, args...))
-	if log := u.log.Load(); log != nil {
-		log.WithLevel(level).Msg(strings.TrimSpace(text))
-		return
-	}
-	if prefix == "" {
+	switch log := u.log.Load(); {
+	case log != nil:
+		log.WithLevel(level).Msg(strings.TrimSpace(u.Complete(fmt.Sprintf(format, args...))))
+	case prefix == "":
 		u.print(u.out, layOut(u.Complete(sprintMarked(format, args))+"\n", columns(u.out)))
-		return
+	default:
+		text := u.Complete(fmt.Sprintf(format, args...))
+		u.print(u.stderr, wrap(prefix+markBreaks(text)+"\n", columns(u.stderr)))
 	}
-	u.print(u.stderr, wrap(prefix+markBreaks(text)+"\n", columns(u.stderr)))
 }
 
 // Text prints text to the main output without appending a newline. Its line breaks are not marked,
