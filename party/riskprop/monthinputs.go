@@ -64,9 +64,9 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	s.Damaged = store.CheckData(w.folders.Dir(w.month), store.DataFiles...) != nil
 	s.Results = w.reports.HasJointResult(w.month, w.record)
 	if w.record.Finished() && !s.Results && s.Terms.Owns(w.record.Session) {
-		w.notifier.WarnOnce("%s or %s in %s is missing, incomplete or unreadable (riskprop report says why), "+
-			"and must be recovered from the log",
-			store.ScoresFile, store.RunFile, w.files().RunDir(w.record.Session))
+		w.notifier.WarnOnce("%s or %s in %s is missing, incomplete or unreadable "+
+			"(riskprop report --month %s says why), and must be recovered from the log",
+			store.ScoresFile, store.RunFile, w.files().RunDir(w.record.Session), w.month)
 	}
 	if w.DryRun {
 		s.Mode = step.DryRun

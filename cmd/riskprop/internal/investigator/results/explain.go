@@ -66,7 +66,7 @@ func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 		report["reference"] = reference
 		u.Text("\nIt is an alert in case " + reference + ".\n")
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		u.Warn("%v; to see the account's case, run riskprop report first", err)
+		u.Warn("cannot show the account's case: %v", err)
 	}
 	report["reasons"] = r.Reasons(account)
 	report["incoming"], report["outgoing"] = r.Transfers(account.ID)

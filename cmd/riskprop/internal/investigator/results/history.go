@@ -191,9 +191,6 @@ func (h *history) addRun(u *ui.UI, month, data, dir string) (string, error) {
 		}
 		h.Rows = append(h.Rows, row)
 	}
-	if err != nil {
-		err = fmt.Errorf("%w; to see the account's case, run riskprop report first", err)
-	}
 	return run.Data, err
 }
 
