@@ -181,7 +181,8 @@ func ReadTable(path string) (text []byte, fromOriginal bool, err error) {
 	if errors.Is(err, fs.ErrPermission) || !Exists(originalOf(path)) {
 		return text, false, err
 	}
-	if describeText(bytes.NewReader(text)) == (Tables{}).lastWritten(path) {
+	now := describeText(bytes.NewReader(text))
+	if now == (Tables{}).lastWritten(path) {
 		return text, false, err
 	}
 	var original []byte
@@ -193,7 +194,8 @@ func ReadTable(path string) (text []byte, fromOriginal bool, err error) {
 	if !intact || bytes.Equal(text, original) {
 		return text, false, err
 	}
-	return original, true, nil
+	// An interrupted replacement leaves the file older than its original, which is not a change.
+	return original, !slices.Contains(versionsOf(path), now), nil
 }
 
 // AddOriginals stores an original of each table in dir that has no usable one, provided that its

@@ -105,6 +105,17 @@ func TestRepeatedInterruptionsKeepOnlyEdits(t *testing.T) {
 	}
 }
 
+func TestInterruptedReplacementIsNoChange(t *testing.T) {
+	newResults(t)
+	must(t, Write("staged", []byte("next")))
+	graph, err := os.ReadFile(runDir + GraphFile)
+	must(t, err)
+	must(t, Tables{}.beforeRename("staged", casesPath, map[string]disk.File{GraphFile: {Data: graph}}))
+	wantTable(t, casesPath, "next", false)
+	must(t, Write(casesPath, []byte("edit")))
+	wantTable(t, casesPath, "next", true)
+}
+
 func TestFailedWriteLeavesTheEditInPlace(t *testing.T) {
 	newBank(t, map[string]string{runDir + ReportFile + "/folder": ""})
 	replaceCases(t, "first")
