@@ -34,7 +34,7 @@ groups:
         for: 30m
         annotations:
           summary: '{{ $labels.month }} has no result, and no further attempt will begin'
-          action: 'The operator can offer another run with riskprop invite --repeat {{ $labels.month }}.'
+          action: 'riskprop status --month {{ $labels.month }} says whether it needs a later deadline or a repeat.'
       - alert: RiskpropBankAbsent
         expr: max by (party, month, bank) (last_over_time(riskprop_month_bank_state{state="absent"}[15m]))
         for: 30m
