@@ -268,12 +268,29 @@ func (j *Journal) event(t *table, word string, meanings map[string]string) (Even
 		return Event{}, nil
 	case err != nil:
 		return Event{}, err
+	case (word == "" || meaning == unknown) && j.hidesOutcome(id):
+		return Event{}, t.errorf(journalID, "the line has another separator than the header: separate all lines by %q",
+			t.reader.Delimiter)
 	}
 	if cause := numericIDWarning(id); cause != "" {
 		t.warn(cause)
 	}
 	j.count(meaning, word, 1)
 	return Event{ID: strings.Clone(id), Word: word, Meaning: meaning, Line: t.line}, nil
+}
+
+// hidesOutcome reports whether an id cell is really a line with another separator, such as
+// "A1;cleared;2026-11". A spreadsheet pads that line to the header's width.
+func (j *Journal) hidesOutcome(cell string) bool {
+	const separators = ",;\t|"
+	if !strings.ContainsAny(cell, separators) {
+		return false
+	}
+	fields := strings.FieldsFunc(cell, func(c rune) bool { return strings.ContainsRune(separators, c) })
+	return slices.ContainsFunc(fields, func(word string) bool {
+		meaning := j.Format.meaning(word)
+		return meaning == Reported || meaning == Cleared
+	})
 }
 
 func (j *Journal) count(meaning, word string, lines int) {

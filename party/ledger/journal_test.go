@@ -98,6 +98,18 @@ func TestJournalReadsPastBadLines(t *testing.T) {
 	}
 }
 
+func TestJournalNoticesAnotherSeparator(t *testing.T) {
+	for line, bad := range map[string]int{
+		"a;reported;2026-10": 1, "a;reported;2026-10,,": 1, "a;SAR;2026-10;cash, then gone": 1, "a|cleared,,": 1,
+		"a;b,,": 0, "a|SAR,0,": 0, "a;reported,cleared,2026-10": 0,
+	} {
+		j := ReadJournal(File{Data: []byte("id,label,date\nb,cleared,2026-10\n" + line + "\n")}, JournalFormat{})
+		if j.BadLines.Count != bad || (bad > 0 && !strings.Contains(j.Err().Error(), "separate all lines by ','")) {
+			t.Errorf("%s: %v", line, j.Err())
+		}
+	}
+}
+
 func TestJournalRefusesFreeText(t *testing.T) {
 	var lines []string
 	for i := range maxWords + 1 {
