@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -35,23 +36,27 @@ var (
 	thirdParty = regexp.MustCompile(`(?i)\b(operator to|must|each|another member|members|a bank|banks have)\b` +
 		`([^:;.\n]|\.\S)*$`)
 
-	// ownInput matches the text after a command that already names its input.
-	ownInput = regexp.MustCompile(`^[^,;:()\n]* (-c|--config|--data|--scores|--file)\b`)
+	// ownInput matches the text after a command that already names its input, or needs none.
+	ownInput = regexp.MustCompile(`^[^,;:()\n]* (-c|--config|--data|--scores|--file|--help)\b`)
 )
 
 // adviser adds the user's -c flag to the commands that messages tell this user to run. Messages
 // therefore name commands without that flag.
 type adviser struct {
 	file string
+	args []string // the invocation's arguments, which may be paths that look like a command
 	user func() (name string, isOperator bool)
 }
 
 // newAdviser returns the adviser for an invocation, or nil if its user needs no -c flag.
 func newAdviser(c *kong.Context, line *commandLine) *adviser {
+	if c == nil || c.Selected() == nil { // the command line is invalid
+		return nil
+	}
 	command := c.Selected().Path()
 	if dir := cmp.Or(string(line.Init.Dir), string(line.Init.Name)); command == "init" && filepath.Clean(dir) != "." {
 		user := func() (string, bool) { return string(line.Init.Name), line.Init.Role == "operator" }
-		return &adviser{filepath.Join(dir, defaultConfig), user}
+		return &adviser{filepath.Join(dir, defaultConfig), c.Args, user}
 	}
 	flag := flags.Given(c, "config")
 	if flag == nil || command == "server" {
@@ -61,7 +66,7 @@ func newAdviser(c *kong.Context, line *commandLine) *adviser {
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return nil
 	}
-	return &adviser{file, sync.OnceValues(func() (string, bool) { return userOf(file, command) })}
+	return &adviser{file, c.Args, sync.OnceValues(func() (string, bool) { return userOf(file, command) })}
 }
 
 // userOf returns the name of the party with the configuration file, and whether it is the operator.
@@ -86,16 +91,25 @@ func (a *adviser) complete(text string) string {
 	copied := 0
 	for _, at := range namedCommand.FindAllStringSubmatchIndex(text, -1) {
 		start, end := at[2], at[3]
-		if start < 0 || ownInput.MatchString(text[end:]) {
+		if start < 0 || ownInput.MatchString(text[end:]) || a.isArgument(text[start:], end-start) {
 			continue
 		}
 		line := text[strings.LastIndex(text[:start], "\n")+1 : start]
 		if a.isAddressed(line, at[4] >= 0, at[6] >= 0) {
-			b.WriteString(text[copied:end] + " -c " + human.ShellWord(a.file))
+			b.WriteString(text[copied:end] + " -c " + human.Inline(human.ShellWord(a.file)))
 			copied = end
 		}
 	}
 	return b.String() + text[copied:]
+}
+
+// isArgument reports whether text, which starts with n bytes that look like a command's name, is
+// the rest of an argument such as the folder "riskprop report 2026".
+func (a *adviser) isArgument(text string, n int) bool {
+	return slices.ContainsFunc(a.args, func(arg string) bool {
+		_, rest, _ := strings.Cut(filepath.Clean(arg), "riskprop ")
+		return len(rest) > n && strings.HasPrefix(text, rest)
+	})
 }
 
 // isAddressed reports whether the user is to run a command, given the line up to its name.

@@ -11,7 +11,7 @@ import (
 )
 
 func adviserOf(name string) *adviser {
-	return &adviser{"my dir", func() (string, bool) { return name, name == "op" }}
+	return &adviser{"my dir", []string{"riskprop report 2026/", "riskprop status"}, func() (string, bool) { return name, name == "op" }}
 }
 
 // Exactly the commands that take a party's configuration get the flag, where the parser accepts it.
@@ -43,6 +43,7 @@ func TestAdviser(t *testing.T) {
 		{"alice", "run riskprop prepare --suggest, or riskprop server; riskprop reports nothing"},
 		{"alice", `bob aborted: "a \" run riskprop doctor now": run riskprop doctor@`},
 		{"alice", "cannot read exports/riskprop report 1.csv or riskprop report.csv"},
+		{"alice", "Wrote riskprop report 2026/report.html: run riskprop report@ again (see riskprop report --help)"},
 		{"op", "the operator must run riskprop invite@ --from 2026-10 and riskprop log create@, and all must join"},
 		{"op", "ask the operator to run riskprop doctor@, and to keep riskprop log watch@ running"},
 		{"op", "each reads its warnings, and only if it agrees runs riskprop join --accept"},
@@ -56,6 +57,14 @@ func TestAdviser(t *testing.T) {
 		if got := a.complete(strings.ReplaceAll(c.text, "@", "")); got != want || a.complete(got) != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
+	}
+}
+
+func TestFolderNameCannotStartALine(t *testing.T) {
+	a := adviserOf("alice")
+	a.file = "a\nok"
+	if got := a.complete("run riskprop doctor"); strings.Contains(got, "\n") || !strings.Contains(got, " -c ") {
+		t.Errorf("%q", got)
 	}
 }
 
@@ -81,6 +90,9 @@ func TestAdviceFollowsTheInvocation(t *testing.T) {
 	text := run(join + " missing.txt --fingerprint " + strings.Repeat("0", 32))
 	if !strings.Contains(text, "missing.txt") {
 		t.Error(text)
+	}
+	if text := run("audit -c alice"); !strings.Contains(text, "riskprop audit sessions"+flag) {
+		t.Errorf("a usage error: %s", text)
 	}
 	t.Setenv(configVariable, "alice")
 	want("monthly", "")

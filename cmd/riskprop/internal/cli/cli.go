@@ -94,6 +94,12 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if printed {
 		return StatusOK
 	}
+	if invalid, ok := errors.AsType[*kong.ParseError](err); ok {
+		command = invalid.Context
+	}
+	if a := newAdviser(command, &line); a != nil {
+		u.Complete = a.complete
+	}
 	if errors.Is(err, syscall.EPIPE) { // stdout was closed while the help was being printed
 		return StatusUsage
 	}
@@ -114,9 +120,6 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		u.Quiet(outputIsAnswer)
 	}
 	u.SetVerbose(line.Verbose)
-	if a := newAdviser(command, &line); a != nil {
-		u.Complete = a.complete
-	}
 	for _, flag := range ambiguousAmount.FindAllString(strings.Join(args, " "), -1) {
 		u.Warn("%s is read as a decimal fraction: write thousands without a separator", flag)
 	}
