@@ -1,7 +1,10 @@
 package config
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"time"
 
@@ -33,7 +36,8 @@ func (p *Party) LatestDataDir() (string, error) {
 		return "", fmt.Errorf("cannot list the data folders %s: %w", p.Data, err)
 	}
 	for _, month := range slices.Backward(months) {
-		if dir := files.DataDir(month); store.Exists(dir) {
+		dir := files.DataDir(month)
+		if _, err := os.Stat(dir); err == nil || errors.Is(err, fs.ErrPermission) { // do not hide an unreadable month
 			return dir, nil
 		}
 	}

@@ -115,7 +115,8 @@ func (c *checker) checkData() {
 	}
 	dir, covers, err := c.dataDir()
 	_, statErr := os.Stat(dir)
-	missing := errors.Is(statErr, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission)
+	_, unlisted := errors.AsType[*fs.PathError](err)
+	missing := errors.Is(statErr, fs.ErrNotExist) && !unlisted
 	if missing && c.party.Monthly != nil {
 		c.ok("data", "not prepared yet: riskprop monthly --dry-run checks the export")
 		return

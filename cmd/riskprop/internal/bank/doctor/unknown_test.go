@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"riskprop/bus/mem"
+	"riskprop/party/config"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -26,6 +27,12 @@ func TestNoCheckIsSkippedSilently(t *testing.T) {
 		{"version unknown", func(c *checker) {
 			c.session = "missing.yaml"
 			c.checkVersions(t.Context(), false)
+		}},
+		{"data FAILED", func(c *checker) {
+			must(t, os.WriteFile("a file", nil, 0o600))
+			c.party.Data = "a file/MONTH"
+			c.party.Monthly = new(config.Monthly)
+			c.checkData()
 		}},
 		{"keys FAILED", func(c *checker) {
 			c.party.Keys = "keys [1]"
