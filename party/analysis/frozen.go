@@ -36,11 +36,15 @@ type frozen struct {
 
 // readFrozen reads run's [store.FrozenFile]. f is empty unless state is stateRecorded.
 func readFrozen(run store.Run) (f frozen, state string) {
+	const maxValues = 100_000 // far more than two lists of config.MaxAlerts ids
 	text, err := disk.ReadText(run.Path(store.FrozenFile))
+	if err == nil {
+		err = disk.DecodeJSON(text, &f, maxValues, "known", "listed")
+	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return frozen{}, stateUnrecorded
-	case err != nil, disk.DecodeJSON(text, &f, 16_000_000) != nil, f.Version != 1, f.Data != run.Data.Digest:
+	case err != nil, f.Version != 1, f.Data != run.Data.Digest:
 		return frozen{}, stateDamaged
 	case f.Known == nil:
 		f.Known = make(map[string][]ledger.Outcome)
