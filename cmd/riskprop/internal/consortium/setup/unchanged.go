@@ -85,7 +85,7 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) 
 	isOpen := err == nil && choices != nil
 	from := strings.Join(choices, " or ")
 	if len(choices) > 1 {
-		from = "the first month that has not run (see riskprop status), such as " + from
+		from = "the first month that has not run (riskprop status --month MONTH shows that), such as " + from
 	}
 	var outdated []string
 	if isOpen && o.Files != nil && (o.From == "" || unchanged) {
