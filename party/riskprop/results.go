@@ -60,9 +60,10 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	if r.labels != nil {
 		r.outcomes = r.labels.Read() // new labels may have arrived during the session
 		result.Limits.Capacity = r.Config.Monthly.Alerts
-	} else if r.Config.Session != "" {
-		// The commands suggested in the report need the configuration's path, since the user may
-		// work outside the bank's folder, as after "riskprop demo --setup".
+	}
+	// The commands suggested in the report need the configuration's path, since the user may work
+	// outside the bank's folder. Other configurations may be temporary copies, as under systemd.
+	if r.labels != nil || r.Config.Session != "" {
 		result.Config = r.Config.File
 	}
 	previousErr := monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/partytest/long"
 )
 
 // The command for seeing hidden details works as printed in every form of output, and so does the
@@ -36,6 +37,30 @@ func TestPrintedCommandHasConfig(t *testing.T) {
 	}
 	l.edit("alice/mapping.yaml", ", score: Account", "")
 	l.start("alice", monthsAgo(1), "--dry-run").ends(cli.StatusOK, "ready")
+}
+
+// The page's commands work in the directory from which monthly or report was run.
+func TestPageCommandsHaveConfig(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const month, page = "2025-01", "alice/scores/run-2025-01/report.html"
+	l := newLeague(t)
+	l.serve()
+	l.export(month, 4, founders()...)
+	others := l.startAll(month, "bob", "charlie")
+	l.launch("", "monthly", "-c", "alice", "--json", "--month", month).ends(cli.StatusOK, "done")
+	for _, other := range others {
+		other.ends(cli.StatusOK, "done")
+	}
+	for _, command := range []string{"report", "request"} { // the second is from the rebuilt page
+		found := regexp.MustCompile(`"command">riskprop (` + command + ` [^<]*)`).FindStringSubmatch(l.read(page))
+		if found == nil {
+			t.Fatalf("the page has no command %s", command)
+		}
+		if text, err := l.command("", strings.Fields(found[1])...).CombinedOutput(); err != nil {
+			t.Errorf("%s: %v: %s", found[1], err, text)
+		}
+	}
 }
 
 func TestLabelsWithSemicolons(t *testing.T) {

@@ -96,7 +96,7 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 		return nil, err
 	}
 	warnOfOriginals(u, r)
-	if s.loaded != nil && s.loaded.Session != "" {
+	if s.loaded != nil && (s.loaded.Session != "" || s.loaded.Monthly != nil) {
 		r.Config = s.loaded.File
 	}
 	if r.Run.SupersededBy != "" {
