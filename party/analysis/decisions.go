@@ -66,7 +66,7 @@ func (r *Result) span() string {
 // returns nil if no decision is needed. The lines are percent-encoded because the HTML page would
 // replace unprintable characters in an id.
 func (rec recording) Choices(e Entry) map[string]string {
-	if !e.Status.Open() && rec.result.earlierReport(e) == "" {
+	if !e.isPending() && rec.result.earlierReport(e) == "" {
 		return nil
 	}
 	date := rec.date(e.ID)
@@ -86,21 +86,12 @@ func (rec recording) date(id string) string {
 	if !rec.HasDates() {
 		return ""
 	}
-	if date := rec.result.largestPaymentDate(id); date != 0 {
-		return date.String()
-	}
-	return rec.Month
-}
-
-// largestPaymentDate returns the date of an account's largest payment in r's month, or 0 if it has
-// no dated payment in that month.
-func (r *Result) largestPaymentDate(id string) ledger.Date {
-	b, month := r.book(), r.month()
+	b := rec.result.book()
 	rows := without(b.rowsOf(b.number(id)), func(row ledger.Payment) bool {
-		return row.Date == 0 || ledger.Outcome{Date: row.Date}.Month() != month
+		return row.Date == 0 || ledger.Outcome{Date: row.Date}.Month() != rec.Month
 	})
 	if len(rows) == 0 {
-		return 0
+		return rec.Month
 	}
-	return slices.MaxFunc(rows, byAmount).Date
+	return slices.MaxFunc(rows, byAmount).Date.String()
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -118,7 +119,7 @@ func TestAdviceForBackupsWithoutALog(t *testing.T) {
 	p.backUp("backups")
 	advised := func() bool {
 		got := p.run("log", "backup", "--config=oscar.yaml", "--out=backups")
-		return strings.Contains(got.Stderr, "forget --backups")
+		return regexp.MustCompile(`forget -c .+ --backups`).MatchString(got.Stderr)
 	}
 	p.retire(p.log)
 	withHeads := advised()
