@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/party"
@@ -183,7 +182,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	}
 	r.outcome.Accounts = len(done.Scores)
 	if r.Config.Scores != "" {
-		if err := r.writeResults(ctx, files); err != nil {
+		if err := r.writeResults(files); err != nil {
 			return fmt.Errorf("%w: %s", err, remedy)
 		}
 		r.Notify(Info, "Wrote the scores of %s to %s",
@@ -233,15 +232,8 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 // writeResults writes files, refusing to overwrite another bank's results. It first tries to lock
 // the scores folder: banks finish a session at the same moment, so they would race if they shared a
 // folder by mistake.
-func (r *run) writeResults(ctx context.Context, files []disk.File) error {
-	if folder, err := os.Open(r.Config.Scores); err == nil {
-		defer disk.UnlockAndClose(folder)
-		for range 100 { // bounded, since another program may hold a lock on the folder
-			if locked, err := disk.Lock(folder); locked || err != nil || sleep(ctx, 50*time.Millisecond) != nil {
-				break
-			}
-		}
-	}
+func (r *run) writeResults(files []disk.File) error {
+	defer disk.LockFolder(r.Config.Scores)()
 	if err := r.Config.Store().CheckRunOwner(r.name); err != nil {
 		return err
 	}
