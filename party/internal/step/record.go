@@ -111,13 +111,18 @@ func (r Record) Exists() bool { return r.Export != "" }
 // Finished reports whether the results of the session were written.
 func (r Record) Finished() bool { return r.Labels != "" }
 
-// LastReport returns the folder name of the month's latest report, or "" if none is known. The
+// LastReport returns the folder name of the month's latest report, or "" if there was none. The
 // folder may since have been removed.
 func (r Record) LastReport() string {
-	if r.Reported == "" && r.Finished() {
+	switch {
+	case r.Reported != "":
+		return r.Reported
+	case r.Finished():
 		return r.Session
+	case r.Training != "" && !r.Screened: // an earlier release has prepared the data, and so reported on them
+		return "unknown"
 	}
-	return r.Reported
+	return ""
 }
 
 // AwaitsPerson reports whether there are alarms that nobody has accepted.

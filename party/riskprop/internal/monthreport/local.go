@@ -173,6 +173,9 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	}
 	w.Notifier.Notify(client.Info, "Wrote a local report from %s's data alone: %s",
 		w.Config.Name, w.Config.Store().LocalPage(month))
+	if record.Reported == filepath.Base(dir) {
+		return nil
+	}
 	record.Reported = filepath.Base(dir)
 	return store.WriteRecord(data, record)
 }
