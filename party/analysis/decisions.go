@@ -66,15 +66,19 @@ func (r *Result) span() string {
 // returns nil if no decision is needed. The lines are percent-encoded because the HTML page would
 // replace unprintable characters in an id.
 func (rec recording) Choices(e Entry) map[string]string {
-	if !e.isPending() && rec.result.earlierReport(e) == "" {
+	if !e.Status.Open() && rec.result.earlierReport(e) == "" {
 		return nil
 	}
 	date := rec.date(e.ID)
 	lines := map[string]string{ledger.Reported: url.PathEscape(rec.Line(e.ID, ledger.Reported, date))}
+	cleared := ledger.Cleared
+	if listed := rec.result.own.Listed; listed != nil && !listed[e.ID] {
+		cleared = ledger.ClearedOnPage
+	}
 	// Do not offer an undated clearance for a reported account: it would withdraw all the account's
 	// reports.
 	if date != "" || rec.result.Labels.Reports[e.ID] == nil {
-		lines[ledger.Cleared] = url.PathEscape(rec.Line(e.ID, ledger.Cleared, date))
+		lines[ledger.Cleared] = url.PathEscape(rec.Line(e.ID, cleared, date))
 	}
 	return lines
 }

@@ -26,11 +26,11 @@ type frozen struct {
 	// treated as undated.
 	//
 	// For a Listed account outside Joint and Local, it has the outcomes that existed when the month
-	// first listed the account. With Listed, it also covers accounts with an outcome dated in Month.
+	// first listed the account.
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 
-	// Listed is the set of accounts that a report of Month has listed as alerts. Each report extends
-	// it. It is nil if the month has no such record; see [Result.FreezeMonth].
+	// Listed is the set of accounts that a report of Month has listed as alerts. Each report
+	// extends it. It is nil if the month has no such record; see [Result.FreezeMonth].
 	Listed map[string]bool `json:"listed,omitzero"`
 }
 
@@ -65,28 +65,25 @@ func (r *Result) freeze(state listingState) {
 	if r.Run.Session != "" {
 		f.Joint, f.Local = r.openAlertIDs()
 	}
-	listing := state == listingComplete
-	if listing {
-		f.Listed = make(map[string]bool)
-	}
 	for _, id := range slices.Concat(f.Joint, f.Local) {
 		if outcomes := r.outcomes(id); outcomes != nil {
 			f.Known[id] = outcomes
 		}
-		if listing {
+	}
+	if state == listingComplete {
+		f.Listed = make(map[string]bool)
+		for id := range f.listedBy() {
 			f.Listed[id] = true
 		}
 	}
-	// Add the accounts whose outcomes could be mistaken for decisions on this month's alerts. A
-	// clearance in Known closes no alert. If this month already has a joint or local report, reuse
-	// that report's Known entries, so that alerts decided since then stay closed.
+	// Add accounts with undated outcomes to Known. An undated clearance in Known is attributed to
+	// an earlier month, which reopens the alert. If this month already has a joint or local report,
+	// reuse that report's Known entries, so that alerts decided since then stay closed.
 	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
-	ambiguous := func(o ledger.Outcome) bool {
-		return o.Month() == "" || f.Month == "" || (listing && o.Month() == f.Month)
-	}
+	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.Labels.Outcomes {
 		_, own := r.ledger.Index(id) // do not retain former customers' ids in later months
-		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), ambiguous) {
+		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), undated) {
 			continue
 		}
 		if first >= 0 {

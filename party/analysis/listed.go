@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"maps"
 	"path/filepath"
 	"slices"
 
@@ -58,15 +57,13 @@ func (f *frozen) list(id string, known []ledger.Outcome) {
 	f.Known[id] = known
 }
 
-// snapshot returns the content of the run's [store.FrozenFile], including the current alerts if the
-// month has a record of listed alerts.
-func (r *Result) snapshot() frozen {
-	f := r.own.frozen
+// listAlerts adds r's alerts to f, if f has a record of listed alerts. It reports whether any were
+// missing.
+func (r *Result) listAlerts(f *frozen) bool {
 	if f.Listed == nil {
-		return f
+		return false
 	}
-	f.Listed = maps.Clone(f.Listed)
-	f.Known = maps.Clone(f.Known)
+	before := len(f.Listed)
 	for _, e := range r.work().Alerts {
 		if e.Status.Open() {
 			f.list(e.ID, r.outcomes(e.ID))
@@ -74,33 +71,42 @@ func (r *Result) snapshot() frozen {
 			f.list(e.ID, f.Known[e.ID])
 		}
 	}
-	return f
+	return len(f.Listed) > before
 }
 
-// RecordAlerts adds alerts that no report of the month has listed yet to the [store.FrozenFile] in
-// r.RunFolder. Call it before writing [Result.ReportFiles], so that an interruption cannot leave a
+// RecordAlerts adds alerts that no report of the month has listed yet to the [store.FrozenFile] of
+// a result from [Read]. Call it before [Result.ReportFiles], so that an interruption cannot leave a
 // report whose alerts the next one opens again.
 func (r *Result) RecordAlerts() error {
-	f := r.snapshot()
-	if len(f.Listed) == len(r.own.Listed) {
+	if r.own.Listed == nil {
 		return nil
 	}
-	out := disk.Output{Dir: r.RunFolder, Private: true, Shared: true}
-	return out.Write(disk.File{Path: r.Run.FileName(store.FrozenFile), Data: marshal(f)})
+	defer disk.LockFolder(r.RunFolder)()
+	f, _ := readFrozen(r.Run.storedIn(r.RunFolder)) // another report may have extended it meanwhile
+	if r.listAlerts(&f) {
+		out := disk.Output{Dir: r.RunFolder, Private: true, Shared: true}
+		if err := out.Write(disk.File{Path: r.Run.FileName(store.FrozenFile), Data: marshal(f)}); err != nil {
+			return err
+		}
+	}
+	r.listAlerts(&r.own.frozen)
+	return nil
 }
 
 // isClosed reports whether account id has a clearance that was added after a report of this month
 // had listed it. The clearance must not be about an earlier month, unless it repeats a known one.
 func (r *Result) isClosed(id string) bool {
-	return slices.ContainsFunc(r.outcomesSince(r.own.frozen, id), func(o ledger.Outcome) bool {
-		switch {
-		case o.Reported:
-			return false
-		case r.own.Listed[id]:
-			return o.Month() == "" || o.Month() >= r.month() || slices.Contains(r.own.Known[id], o)
-		}
-		// Staff with read-only access leave no record of the reports that they build. The lines that
-		// their pages offer are recognized by the date.
-		return o.Date != 0 && o.Date == r.largestPaymentDate(id) && disk.GroupReadable(store.ScoresOf(r.RunFolder))
+	isReport := func(o ledger.Outcome) bool { return o.Reported }
+	all, known := without(r.outcomes(id), isReport), without(r.own.Known[id], isReport)
+	if !r.own.Listed[id] {
+		return slices.ContainsFunc(all, func(o ledger.Outcome) bool { return o.OnPage && o.Month() == r.month() })
+	}
+	// A journal's new lines come last. One of them may equal a known line that was since corrected.
+	forMonth := func(o ledger.Outcome) bool { return o.Month() >= r.month() }
+	if !r.Labels.Layout.Export && slices.ContainsFunc(all[min(len(known), len(all)):], forMonth) {
+		return true
+	}
+	return slices.ContainsFunc(without(r.outcomesSince(r.own.frozen, id), isReport), func(o ledger.Outcome) bool {
+		return o.Month() == "" || forMonth(o) || slices.Contains(known, o)
 	})
 }

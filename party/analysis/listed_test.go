@@ -77,6 +77,46 @@ func TestClearanceOfUnlistedAccountClosesNothing(t *testing.T) {
 	p.wantOpenCases(p.report(repeatedMarch, "fedcba"), "c")
 }
 
+func TestCorrectingTheEarlierLineKeepsAlertClosed(t *testing.T) {
+	for labels, want := range map[string]string{
+		"a,cleared,2026-02-20 a,cleared,2026-03-20": "b c",
+		"a,cleared,2026-02-20":                      "a2026-02-20 b c",
+		"a,cleared,2026-03-20 a,cleared,2026-02-20": "a2026-03-20 b c",
+	} {
+		p := newMonthlyBank(t)
+		p.labels = "a,cleared,2026-03-20"
+		p.report(jointMarch, "abc")
+		p.labels = labels
+		p.wantOpenCases(p.report(jointMarch, "abc"), want)
+	}
+}
+
+func TestLineAboveTheEarlierOneIsNoRepeat(t *testing.T) {
+	p := newMonthlyBank(t)
+	p.labels = "a,cleared,2026-01"
+	p.report(jointMarch, "abc")
+	p.labels = "a,cleared,2026-02 " + p.labels
+	p.wantOpenCases(p.report(jointMarch, "abc"), "a2026-02 b c")
+}
+
+func TestConcurrentReportsRecordAllAlerts(t *testing.T) {
+	p := newMonthlyBank(t)
+	p.report(jointMarch, "abcdef")
+	first := p.file(jointMarch + "/alerts.json")
+	var reports []*Result
+	for _, p.alertLimit = range []int{5, 3} {
+		r := p.report(jointMarch, "abcdef")
+		p.check(os.WriteFile(filepath.Join(r.RunFolder, "alerts.json"), first, 0o600)) // as both have read it
+		reports = append(reports, r)
+	}
+	for _, r := range reports {
+		p.check(r.RecordAlerts())
+	}
+	p.labels = "e,cleared,2026-03"
+	p.alertLimit = 5
+	p.wantOpenCases(p.report(jointMarch, "abcdef"), "a b c d f")
+}
+
 func TestClosedAlertStaysClosedWhileUnlisted(t *testing.T) {
 	p := newMonthlyBank(t)
 	p.report(localMarch, "abcd")

@@ -18,6 +18,10 @@ const Reported = "reported"
 // Cleared is the outcome of an investigation that found nothing.
 const Cleared = "cleared"
 
+// ClearedOnPage is a word for [Cleared] which also says that the investigator saw the alert in a
+// report of the line's month. A report offers it if it could not record its alerts.
+const ClearedOnPage = "cleared on own page"
+
 // Open is the status of an investigation that has no outcome yet.
 const Open = "open"
 
@@ -69,7 +73,8 @@ type unknownAccount struct {
 // Outcome is the result of an investigation: reported or cleared.
 type Outcome struct {
 	Reported bool `json:"reported"`
-	Date     Date `json:"date,omitempty"` // date of the investigated payments
+	Date     Date `json:"date,omitempty"`    // date of the investigated payments
+	OnPage   bool `json:"on_page,omitempty"` // whether the word is ClearedOnPage
 }
 
 // Month returns the month of the investigated payments, such as 2026-11, or "" if it is unknown.
@@ -169,7 +174,8 @@ func (j *Journal) buildLabels(l *Ledger, spell func(id string) string, keep func
 		normal := NormalizeID(id)
 		for _, i := range own {
 			if e := j.Events[i]; e.Meaning == Cleared || slices.Contains(h.reports, e) {
-				labels.History[normal] = append(labels.History[normal], Outcome{e.Meaning == Reported, e.Date})
+				outcome := Outcome{Reported: e.Meaning == Reported, Date: e.Date, OnPage: e.Word == ClearedOnPage}
+				labels.History[normal] = append(labels.History[normal], outcome)
 			}
 		}
 		labels.add(id, status, j.Format.OutcomesOnly)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net/url"
 	"os"
 	"regexp"
 	"runtime"
@@ -12,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/partytest/long"
@@ -137,17 +137,24 @@ func TestClearanceClosesOnlyListedAlerts(t *testing.T) {
 		c.wantOpen(jointCases(month+"-2"), 1)
 	})
 
-	l.step("removed local folder", func(t *testing.T, l *league) {
-		const month = "2025-02"
-		c := begin(l, month)
-		l.untilSession(month)
-		c.closeOpen(localCases(month))
-		l.remove(localFolder(month))
-		l.runTogether(month, founders()...)
-		c.wantOpen(jointCases(month), 0)
-	})
+	for i, release := range []string{"this release", "0.9.0"} {
+		l.step("removed local folder of "+release, func(t *testing.T, l *league) {
+			month := fmt.Sprintf("2025-%02d", 2+i)
+			c := begin(l, month)
+			l.untilSession(month)
+			c.closeOpen(localCases(month))
+			l.remove(localFolder(month))
+			if record := "alice/data/" + month + "/alice/monthly.json"; release == "0.9.0" {
+				newKeys := regexp.MustCompile(`,\s*"(screened|reported)": [^,\n]*`)
+				l.write(record, newKeys.ReplaceAllString(l.read(record), ""))
+			}
+			l.runTogether(month, founders()...)
+			c.wantOpen(jointCases(month), 0)
+		})
+	}
 
-	for month, lost := range map[string][]string{"2025-03": {"scores/run-"}, "2025-04": {"scores/run-", "data/"}} {
+	for i, lost := range [][]string{{"scores/run-"}, {"scores/run-", "data/"}} {
+		month := fmt.Sprintf("2025-%02d", 4+i)
 		l.step("recovered after losing "+strings.Join(lost, " and "), func(t *testing.T, l *league) {
 			c := begin(l, month)
 			l.runTogether(month, founders()...)
@@ -162,7 +169,7 @@ func TestClearanceClosesOnlyListedAlerts(t *testing.T) {
 	}
 
 	l.step("export of a case system", func(t *testing.T, l *league) {
-		const month = "2025-05"
+		const month = "2025-06"
 		c := begin(l, month)
 		rows := strings.TrimPrefix(l.read("alice/labels.csv"), "id,label,date\n")
 		l.write("alice/labels.yaml", "version: 1\ncolumns: {id: Account, label: Result, date: Closed}\n")
@@ -183,14 +190,12 @@ func TestClearanceClosesOnlyListedAlerts(t *testing.T) {
 func TestLinesFromStaffPageCloseAlerts(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	if runtime.GOOS != "linux" {
-		t.Skip("access for staff needs Linux")
+	if runtime.GOOS == "windows" {
+		t.Skip("a folder's mode does not make it read-only")
 	}
 	const month, run = "2025-01", "alice/scores/run-2025-01"
 	l := newLeague(t)
 	l.edit("alice/config.yaml", "# alerts: 300", "alerts: 2")
-	l.write("alice/scores/"+disk.GroupMarker, "")
-	clitest.Check(t, os.Chmod(l.path("alice/scores"), 0o750|fs.ModeSetgid))
 	l.export(month, 28, founders()...)
 	l.label("")
 	l.serve()
@@ -198,18 +203,33 @@ func TestLinesFromStaffPageCloseAlerts(t *testing.T) {
 	c := &casework{league: l, month: month}
 	c.closeOpen(run + "/cases.csv")
 
+	// Root can write anywhere, but leaves another user's folder unchanged.
+	setAccess := func(mode fs.FileMode, owner int) {
+		clitest.Check(t, os.Chmod(l.path(run), mode))
+		if os.Geteuid() == 0 {
+			clitest.Check(t, os.Chown(l.path(run), owner, 0))
+		}
+	}
 	record := l.read(run + "/alerts.json")
+	setAccess(0o500, 61001)
 	l.mustRunAs("alice", "report", "--month", month, "--out", l.path("mine"))
-	l.write(run+"/alerts.json", record) // as if the folder were read-only
-	button := regexp.MustCompile(`value="([^"%]+)%2Ccleared%2C([\d-]+)%0A"`)
-	for _, line := range button.FindAllStringSubmatch(l.read("mine/report.html"), -1) {
-		c.closed = append(c.closed, line[1])
-		c.clear(line[2], line[1])
+	setAccess(0o700, 0)
+	l.wantFile(run+"/alerts.json", record)
+
+	buttons := regexp.MustCompile(`class="cleared" aria-pressed="false" value="([^"]+)"`)
+	for _, button := range buttons.FindAllStringSubmatch(l.read("mine/report.html"), -1) {
+		line, err := url.PathUnescape(button[1])
+		clitest.Check(t, err)
+		id, _, _ := strings.Cut(line, ",")
+		c.closed = append(c.closed, id)
+		l.write("alice/labels.csv", l.read("alice/labels.csv")+line)
 	}
 	if moved := c.openAlerts("mine/cases.csv"); len(moved) == 0 || len(c.closed) < len(moved)+2 {
 		t.Fatalf("the page has no buttons for %q", moved)
 	}
-	c.clearAll("2025-02-03")
+	for day := range 28 { // no other line closes an unlisted alert, whatever its date
+		c.clearAll(fmt.Sprintf("%s-%02d", month, day+1))
+	}
 	l.start("alice", month).ends(cli.StatusOK, "done")
 	c.wantOpen(run+"/cases.csv", 2)
 }

@@ -20,7 +20,7 @@ import (
 type ReportOptions struct {
 	storedRun
 	Previous    flags.Folder `placeholder:"RUN" help:"Earlier run to compare with (default: the latest earlier month in a sibling folder)."`
-	Out         flags.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: overwrite them in the run's folder)."`
+	Out         flags.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: overwrite them in the run's folder). A month's alerts.json still records which alerts were listed."`
 	Top         int          `default:"1000" help:"Maximum number of accounts in the report's table."`
 	Alerts      *int         `placeholder:"N" help:"Maximum number of open alerts, besides those that start at 1 (default: monthly.alerts, or else a tenth of the accounts, from 10 to 100, if their scores stand out)."`
 	MinTurnover *float64     `placeholder:"AMOUNT" help:"Minimum amount that an alert must have received or paid (default: a tenth of the median)."`
@@ -79,11 +79,11 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		Ask: *cmp.Or(o.Ask, new(0)), Capacity: r.Limits.Capacity}
 	r.ReportFolder = string(o.Out)
 	showCases(u, r)
-	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
-	if err := context.Cause(ctx); err != nil {
+	if err := o.recordAlerts(r); err != nil {
 		return err
 	}
-	if err := o.recordAlerts(r); err != nil {
+	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
+	if err := context.Cause(ctx); err != nil {
 		return err
 	}
 	if err := out.Write(files...); err != nil {
@@ -124,7 +124,7 @@ func (o ReportOptions) recordAlerts(r *analysis.Result) error {
 		return r.RecordAlerts()
 	}
 	if user := owner.Of(o.folder()); user == nil || user.UID == os.Geteuid() {
-		_ = r.RecordAlerts() // --out must also work if the run's folder is read-only
+		_ = r.RecordAlerts() // if the folder is read-only, the page offers ledger.ClearedOnPage
 	}
 	return nil
 }
