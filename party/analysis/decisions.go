@@ -72,7 +72,7 @@ func (rec recording) Choices(e Entry) map[string]string {
 	date := rec.date(e.ID)
 	lines := map[string]string{ledger.Reported: url.PathEscape(rec.Line(e.ID, ledger.Reported, date))}
 	cleared := ledger.Cleared
-	if listed := rec.result.own.Listed; listed != nil && !listed[e.ID] {
+	if own := rec.result.own; own.Listed != nil && !own.lists(e.ID) {
 		cleared = ledger.ClearedOnPage
 	}
 	// Do not offer an undated clearance for a reported account: it would withdraw all the account's

@@ -29,17 +29,20 @@ type frozen struct {
 	// first listed the account.
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 
-	// Listed is the set of accounts that a report of Month has listed as alerts. Each report
-	// extends it. It is nil if the month has no such record; see [Result.FreezeMonth].
-	Listed map[string]bool `json:"listed,omitzero"`
+	// Listed has the accounts that a report of Month has listed as alerts. Each report extends it.
+	// It is nil if the month has no such record; see [Result.FreezeMonth].
+	//
+	// If the latest report showed an account as cleared despite Known clearances, its value is the
+	// number of clearances at that time. Otherwise it is 0.
+	Listed map[string]int `json:"listed,omitzero"`
 }
 
 // readFrozen reads run's [store.FrozenFile]. f is empty unless state is stateRecorded.
 func readFrozen(run store.Run) (f frozen, state string) {
-	const maxValues = 100_000 // far more than two lists of config.MaxAlerts ids
+	const maxValues = 1_000_000 // far more ids than a month's reports can list
 	text, err := disk.ReadText(run.Path(store.FrozenFile))
 	if err == nil {
-		err = disk.DecodeJSON(text, &f, maxValues, "known", "listed")
+		err = disk.DecodeJSON(text, &f, maxValues, "known")
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -71,9 +74,9 @@ func (r *Result) freeze(state listingState) {
 		}
 	}
 	if state == listingComplete {
-		f.Listed = make(map[string]bool)
+		f.Listed = make(map[string]int)
 		for id := range f.listedBy() {
-			f.Listed[id] = true
+			f.Listed[id] = 0
 		}
 	}
 	// Add accounts with undated outcomes to Known. An undated clearance in Known is attributed to

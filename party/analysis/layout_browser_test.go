@@ -1,9 +1,9 @@
 package analysis
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -39,7 +39,7 @@ func widePage(t *testing.T, format string) []byte {
 	if err := r.Follow(previous); err != nil {
 		t.Fatal(err)
 	}
-	return []byte(strings.ReplaceAll(string(r.html()), `<details class="payments">`, `<details class="payments" open="">`))
+	return bytes.ReplaceAll(r.html(), []byte(`class="payments">`), []byte(`class="payments" open="">`))
 }
 
 func TestIDsDoNotWrapInBrowser(t *testing.T) {

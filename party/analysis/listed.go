@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -37,41 +38,51 @@ func (r *Result) FreezeMonth(lastReport string) {
 		return
 	}
 	for _, s := range reports {
-		for id := range s.Listed {
-			if at, found := r.ledger.Find(id); found { // a corrected export may spell the id differently
-				r.own.list(r.ledger.Accounts[at].ID, s.Known[id])
-			} else {
-				r.own.list(id, s.Known[id])
+		for stored, closedWith := range s.Listed {
+			id := stored
+			if at, found := r.ledger.Find(stored); found { // a corrected export may spell the id differently
+				id = r.ledger.Accounts[at].ID
 			}
+			r.own.list(id, s.Known[stored])
+			r.own.Listed[id] = max(r.own.Listed[id], closedWith)
 		}
 	}
+}
+
+// lists reports whether a report of the month has listed account id as an alert.
+func (f frozen) lists(id string) bool {
+	_, found := f.Listed[id]
+	return found
 }
 
 // list records that account id is an alert, and that known are its outcomes so far. It does nothing
 // if the account is already listed.
 func (f *frozen) list(id string, known []ledger.Outcome) {
-	if f.Listed[id] {
-		return
+	if !f.lists(id) {
+		f.Listed[id] = 0
+		f.Known[id] = known
 	}
-	f.Listed[id] = true
-	f.Known[id] = known
 }
 
-// listAlerts adds r's alerts to f, if f has a record of listed alerts. It reports whether any were
-// missing.
+// listAlerts adds r's alerts to f, if f has a record of listed alerts. It reports whether f has
+// changed.
 func (r *Result) listAlerts(f *frozen) bool {
 	if f.Listed == nil {
 		return false
 	}
-	before := len(f.Listed)
+	before := maps.Clone(f.Listed)
 	for _, e := range r.work().Alerts {
+		known := f.Known[e.ID] // a decision must not become known, or it would no longer count
 		if e.Status.Open() {
-			f.list(e.ID, r.outcomes(e.ID))
-		} else { // the decision must not become known, or it would no longer count
-			f.list(e.ID, f.Known[e.ID])
+			known = r.outcomes(e.ID)
+		}
+		f.list(e.ID, known)
+		f.Listed[e.ID] = 0
+		if e.Status == StatusCleared && f.Known[e.ID] != nil {
+			f.Listed[e.ID] = len(clearances(r.outcomes(e.ID)))
 		}
 	}
-	return len(f.Listed) > before
+	return !maps.Equal(before, f.Listed)
 }
 
 // RecordAlerts adds alerts that no report of the month has listed yet to the [store.FrozenFile] of
@@ -96,17 +107,20 @@ func (r *Result) RecordAlerts() error {
 // isClosed reports whether account id has a clearance that was added after a report of this month
 // had listed it. The clearance must not be about an earlier month, unless it repeats a known one.
 func (r *Result) isClosed(id string) bool {
-	isReport := func(o ledger.Outcome) bool { return o.Reported }
-	all, known := without(r.outcomes(id), isReport), without(r.own.Known[id], isReport)
-	if !r.own.Listed[id] {
+	all := clearances(r.outcomes(id))
+	if !r.own.lists(id) {
 		return slices.ContainsFunc(all, func(o ledger.Outcome) bool { return o.OnPage && o.Month() == r.month() })
 	}
-	// A journal's new lines come last. One of them may equal a known line that was since corrected.
-	forMonth := func(o ledger.Outcome) bool { return o.Month() >= r.month() }
-	if !r.Labels.Layout.Export && slices.ContainsFunc(all[min(len(known), len(all)):], forMonth) {
+	forMonth := func(o ledger.Outcome) bool { return o.Month() == "" || o.Month() >= r.month() }
+	// Once a copy of a known line has closed the alert, correcting that line must not reopen it.
+	if n := r.own.Listed[id]; n > 0 && len(all) >= n && slices.ContainsFunc(all, forMonth) {
 		return true
 	}
-	return slices.ContainsFunc(without(r.outcomesSince(r.own.frozen, id), isReport), func(o ledger.Outcome) bool {
-		return o.Month() == "" || forMonth(o) || slices.Contains(known, o)
+	return slices.ContainsFunc(clearances(r.outcomesSince(r.own.frozen, id)), func(o ledger.Outcome) bool {
+		return forMonth(o) || slices.Contains(r.own.Known[id], o)
 	})
+}
+
+func clearances(outcomes []ledger.Outcome) []ledger.Outcome {
+	return without(outcomes, func(o ledger.Outcome) bool { return o.Reported })
 }

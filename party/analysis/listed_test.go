@@ -77,26 +77,30 @@ func TestClearanceOfUnlistedAccountClosesNothing(t *testing.T) {
 	p.wantOpenCases(p.report(repeatedMarch, "fedcba"), "c")
 }
 
-func TestCorrectingTheEarlierLineKeepsAlertClosed(t *testing.T) {
-	for labels, want := range map[string]string{
-		"a,cleared,2026-02-20 a,cleared,2026-03-20": "b c",
-		"a,cleared,2026-02-20":                      "a2026-02-20 b c",
-		"a,cleared,2026-03-20 a,cleared,2026-02-20": "a2026-03-20 b c",
+func TestEditsOfTheEarlierLine(t *testing.T) {
+	const wrong, right = "a,cleared,2026-03-20", "a,cleared,2026-02-20"
+	for _, c := range []struct {
+		versions []string // of the labels, each followed by a report
+		closed   bool
+	}{
+		{[]string{wrong, wrong + " " + wrong, right + " " + wrong}, true},
+		{[]string{"a,cleared", "a,cleared a,cleared", right + " a,cleared"}, true},
+		{[]string{wrong, right}, false},
+		{[]string{wrong, wrong + " " + right, right + " " + wrong}, false},
+		{[]string{wrong, wrong + " " + wrong, wrong}, false},
+		{[]string{wrong, wrong + " " + wrong, wrong, right + " " + wrong}, false},
+		{[]string{"a,cleared,2026-01", right + " a,cleared,2026-01"}, false},
 	} {
 		p := newMonthlyBank(t)
-		p.labels = "a,cleared,2026-03-20"
-		p.report(jointMarch, "abc")
-		p.labels = labels
-		p.wantOpenCases(p.report(jointMarch, "abc"), want)
+		for _, p.labels = range c.versions {
+			p.report(jointMarch, "abc")
+		}
+		for _, folder := range []string{jointMarch, repeatedMarch} {
+			if got := p.report(folder, "abc").Statuses()[StatusCleared] == 1; got != c.closed {
+				t.Errorf("%q in %s: closed is %v", c.versions, folder, got)
+			}
+		}
 	}
-}
-
-func TestLineAboveTheEarlierOneIsNoRepeat(t *testing.T) {
-	p := newMonthlyBank(t)
-	p.labels = "a,cleared,2026-01"
-	p.report(jointMarch, "abc")
-	p.labels = "a,cleared,2026-02 " + p.labels
-	p.wantOpenCases(p.report(jointMarch, "abc"), "a2026-02 b c")
 }
 
 func TestConcurrentReportsRecordAllAlerts(t *testing.T) {

@@ -11,7 +11,8 @@ import (
 )
 
 func adviserOf(name string) *adviser {
-	return &adviser{"my dir", []string{"riskprop report 2026/", "riskprop status"}, func() (string, bool) { return name, name == "op" }}
+	args := []string{"riskprop report 2026/", "riskprop status"}
+	return &adviser{"my dir", args, func() (string, bool) { return name, name == "op" }}
 }
 
 // Exactly the commands that take a party's configuration get the flag, where the parser accepts it.
