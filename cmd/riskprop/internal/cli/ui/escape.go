@@ -12,6 +12,10 @@ import (
 // escape replaces the characters that can control a terminal or reorder a line with \uXXXX, and
 // invalid UTF-8 with \xXX. It keeps line feeds and tabs. JSON text keeps its meaning.
 func escape(text string) string {
+	// Most output is plain ASCII, which needs neither the Unicode tables nor a copy.
+	if !strings.ContainsFunc(text, func(c rune) bool { return c > '~' || (c < ' ' && c != '\n') }) {
+		return text
+	}
 	var b strings.Builder
 	for text != "" {
 		c, size := utf8.DecodeRuneInString(text)
