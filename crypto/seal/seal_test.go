@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -279,6 +280,24 @@ func TestDeriveIsInjective(t *testing.T) {
 	if Derive([]byte("secret"), "label") == Derive([]byte("secre"), "label") {
 		t.Error("the secret does not matter")
 	}
+}
+
+// A Deriver reuses its state, which must not carry over from one call or goroutine to another.
+func TestDeriverEqualsDerive(t *testing.T) {
+	secret := []byte("secret")
+	derive := Deriver(secret)
+	var group sync.WaitGroup
+	for g := range 4 {
+		group.Go(func() {
+			for size := range 200 {
+				label, part := fmt.Sprint("label ", g), bytes.Repeat([]byte{byte(g)}, size)
+				if got, want := derive(label, part, nil), Derive(secret, label, part, nil); got != want {
+					t.Errorf("%s, %d bytes: got %x, want %x", label, size, got, want)
+				}
+			}
+		})
+	}
+	group.Wait()
 }
 
 func TestTagIsInjective(t *testing.T) {
