@@ -42,7 +42,7 @@ func (r *combReader) entries(block, place, p int) []uint64 {
 	}
 	served := (r.f.shape.places(block)-1-place)*r.packs + p
 	if served%width == 0 {
-		w.e.lookup(buffer[:width*w.size], r.f.block(w.context, block), r.indices(block, place, p))
+		w.e.lookup(buffer[:width*w.size], r.f.table[block], r.indices(block, place, p))
 	}
 	return w.pack(buffer, served%width)
 }

@@ -10,11 +10,15 @@ const (
 	DigitBytes = 7              // bytes stored for each digit
 )
 
-// Arrange copies the Entries residues in entries to table, which has the same length. For each
-// digit position and each run of consecutive entries, it stores byte 0 of every entry, then byte 1,
-// and so on. run must be a multiple of 8 that divides Entries. The last eighth of table is unused.
-func Arrange(table, entries []uint64, run int) {
+// DigitWords is the number of words that a table has for each digit position.
+const DigitWords = Entries * DigitBytes / 8
+
+// Arrange returns a table of the Entries residues in entries. For each digit position and each run
+// of consecutive entries, it stores byte 0 of every entry, then byte 1, and so on. run must be a
+// multiple of 8 that divides Entries.
+func Arrange(entries []uint64, run int) []uint64 {
 	digits := len(entries) / Entries
+	table := make([]uint64, digits*DigitWords)
 	for e := 0; e < Entries; e += 8 {
 		for d := range digits {
 			first := (d*Entries+e/run*run)*DigitBytes + e%run // position of byte 0 of entry e
@@ -27,6 +31,7 @@ func Arrange(table, entries []uint64, run int) {
 			}
 		}
 	}
+	return table
 }
 
 // Split divides each index into the number of its group of 2^groupBits entries, and its slot in
