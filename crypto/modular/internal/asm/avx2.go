@@ -203,51 +203,66 @@ func (p part) load(digit Mem, to Register) {
 	}
 }
 
-// mulAVX2 emits the kernel that computes t = addend + x·y, one block of x at a time. Each column is
-// read from addend on first use, so t need not be initialized. The first block reads its columns
-// directly from addend. Every block also extends t by some high columns, which it copies from
-// addend.
+// loadColumns prepares a kernel that sets the columns t to addend plus a product, whose factor in
+// triples has the given name. Each column is read from addend on first use, so t need not be
+// initialized. The first block reads its columns directly from addend. Every block also extends t
+// by some high columns, which it copies from addend.
 //
 // Additional registers: R10 points to these high columns, and R12 is the byte offset from t to
 // addend. R13 is the offset for column loads: R12 in the first block, then 0.
+func loadColumns(factor string) {
+	loadBase("t", RDI)
+	loadBase("addend", R12)
+	SUBQ(RDI, R12)
+	MOVQ(R12, R13)
+	skipWords(RDI, loadLen(factor, R10), R10)
+}
+
+// extend is eachPart for a kernel that has called loadColumns.
+func (b avx2Block) extend(body func(b avx2Block)) {
+	b.source = R13
+	b.eachPart(0, func(b avx2Block) {
+		for i := range b.limbs {
+			VMOVDQU(b.part.of(R10, i).Idx(R12, 1), Y12)
+			VMOVDQU(Y12, b.part.of(R10, i))
+		}
+		body(b)
+	})
+	MOVQ(U32(0), R13)
+	advance(b.limbs*tripleSize, R10)
+}
+
+// mulAVX2 emits the kernel that computes t = addend + x·y, one block of x at a time.
 func mulAVX2() {
 	begin("mulAVX2", "func(t, addend, x, y []uint64)",
 		"mulAVX2 sets the columns t to addend + x·y without carrying. x has digits, and y has triples. The",
 		"addend can be t.")
-	loadBase("t", RDI)
 	loadBounds("x", RSI, R8)
 	loadBounds("y", RBX, R9)
-	loadBase("addend", R12)
-	SUBQ(RDI, R12)
-	MOVQ(R12, R13)
-	skipWords(RDI, loadLen("y", R10), R10)
+	loadColumns("y")
 	fill(1<<limbBits-1, Y14)
 	avx2Blocks("mulAVX2", RSI, R8, limbSize, func(b avx2Block) {
-		b.source = R13
-		b.eachPart(0, func(b avx2Block) {
+		b.extend(func(b avx2Block) {
 			for i := range b.limbs {
 				b.part.load(limb(RSI, i), ymm(i))
-				VMOVDQU(b.part.of(R10, i).Idx(R12, 1), Y12)
-				VMOVDQU(Y12, b.part.of(R10, i))
 			}
 			MOVQ(RDI, RAX)
 			MOVQ(RBX, RDX)
 			b.pass()
 		})
-		MOVQ(U32(0), R13)
-		advance(b.limbs*tripleSize, R10)
 	})
 	finish()
 }
 
 // sqrAVX2 emits the squaring kernel, which multiplies each limb by itself and by twice each lower
-// limb.
+// limb. It initializes the columns in the same way as mulAVX2.
 func sqrAVX2() {
-	begin("sqrAVX2", "func(t, x []uint64)", "sqrAVX2 adds x² to the columns of t without carrying. x has triples.")
-	loadBase("t", RDI)
+	begin("sqrAVX2", "func(t, addend, x []uint64)",
+		"sqrAVX2 sets the columns t to addend + x² without carrying. x has triples.")
 	loadBounds("x", RSI, R9)
+	loadColumns("x")
 	avx2Blocks("sqrAVX2", RSI, R9, tripleSize, func(b avx2Block) {
-		b.eachPart(0, func(b avx2Block) {
+		b.extend(func(b avx2Block) {
 			for s := range b.limbs {
 				VMOVDQU(b.part.of(RSI, s), ymm(s))
 				b.step(RDI, s, ymm(s), b.factors()[:s+1])
