@@ -54,11 +54,12 @@
 // # Constant time
 //
 // Running time and memory accesses are independent of secret exponents in [Vector.ExpSecret],
-// [FixedBase.Exp] and [ExpBatch]. They are also independent of the values of residues in these
-// functions and in [Vector.Mul], [Vector.Exp] (whose exponent is public), [Vector.Horner],
-// [Vector.Product], [Vector.Append] and [Vector.Ints]. The kernels have no data-dependent branches,
-// table entries are selected by reading all of them, with masks or with permutations of registers,
-// the number of windows follows from a public bound, and the final subtraction is masked.
+// [Vector.ExpSecretEach], [FixedBase.Exp] and [ExpBatch]. They are also independent of the values
+// of residues in these functions and in [Vector.Mul], [Vector.Exp] (whose exponent is public),
+// [Vector.Horner], [Vector.Product], [Vector.Append] and [Vector.Ints]. The kernels have no
+// data-dependent branches, table entries are selected by reading all of them, with masks or with
+// permutations of registers, the number of windows follows from a public bound, and the final
+// subtraction is masked.
 //
 // This holds on all backends, provided that the processor's 64-bit multiplication is constant-time
 // and, for the code in Go, that the compiler adds no branches; see [math/bits]. Arm guarantees

@@ -3,6 +3,7 @@ package modular
 import (
 	"math/big"
 	"math/bits"
+	"slices"
 )
 
 const maxWindow = 7
@@ -98,21 +99,35 @@ func slidingWindow(bitLen int) int {
 // selects each power by reading the whole table.
 func (v *Vector) ExpSecret(e *big.Int, bits int) *Vector {
 	require(nonNegative(e) && e.BitLen() <= bits, "secret exponent is not in [0, 2^%d)", bits)
+	return v.ExpSecretEach(slices.Repeat([]*big.Int{e}, v.n), bits)
+}
+
+// ExpSecretEach is like [Vector.ExpSecret], but raises residue i to exps[i]. It also panics unless
+// there is one exponent for each residue.
+func (v *Vector) ExpSecretEach(exps []*big.Int, bits int) *Vector {
+	require(len(exps) == v.n, "%d exponents for %d residues", len(exps), v.n)
+	requireBits(exps, bits)
 	if bits == 0 {
 		return v.ring.ones(v.n)
 	}
 	c := v.ring.context
-	x := newSecrets(c.e.lanes, bits)
-	for l := range c.e.lanes {
-		x.set(l, e)
-	}
 	window := fixedWindow(c.e, bits, c.digits)
 	return v.ring.fill(v.n, heavy, secretPacks(window)+1, func(w *worker, out []uint64, at int) {
-		z := w.take(1)
+		x, z := w.secrets(bits), w.take(1)
+		for l := range c.e.lanes {
+			x.set(l, exps[min(at+l, v.n-1)])
+		}
 		w.load(z, v.residues(at, at+len(out)/w.digits))
 		w.expSecret(z, x, window)
 		w.store(out, z)
 	})
+}
+
+// requireBits panics unless every exponent is in [0, 2^bits).
+func requireBits(exps []*big.Int, bits int) {
+	for i, e := range exps {
+		require(nonNegative(e) && e.BitLen() <= bits, "exponent %d is not in [0, 2^%d)", i, bits)
+	}
 }
 
 // fixedWindow returns the cheapest window width for a secret exponent of bitLen bits. The cost is

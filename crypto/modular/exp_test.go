@@ -30,6 +30,26 @@ func TestExpIsElementWise(t *testing.T) {
 	})
 }
 
+func TestExpSecretEachUsesEveryResiduesOwnExponent(t *testing.T) {
+	eachBackend(t, func(t *testing.T, e *engine) {
+		s := newSource(5)
+		n := s.modulus(128)
+		for _, m := range []*big.Int{n, new(big.Int).Mul(n, n)} {
+			for _, bits := range []int{0, 1, 70} {
+				v := s.vector(newRing(m, e), 2*maxLanes+3)
+				want, exps := v.Ints(), s.numbers(v.Len(), bits+1)
+				for i, x := range exps {
+					want[i] = refExp(want[i], x.SetBit(x, bits, 0), m)
+				}
+				wantInts(t, "ExpSecretEach", v.ExpSecretEach(exps, bits), want)
+			}
+		}
+	})
+	v := NewRing(big.NewInt(101)).Vector([]*big.Int{big.NewInt(2)})
+	wantPanic(t, "no exponent", func() { v.ExpSecretEach(nil, 8) })
+	wantPanic(t, "exponent too long", func() { v.ExpSecretEach([]*big.Int{big.NewInt(2)}, 1) })
+}
+
 func TestExpAtProductionSizes(t *testing.T) {
 	long.NoRace(t)
 	eachBackend(t, func(t *testing.T, e *engine) {
