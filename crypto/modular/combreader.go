@@ -20,7 +20,7 @@ type combReader struct {
 // reader returns a combReader for exps, which must fit in maxCombPacks packs. It takes lookupPacks
 // packs of w's scratch memory per table block.
 func (f *FixedBase) reader(w *worker, exps []*big.Int) combReader {
-	r := combReader{f: f, w: w, secret: w.secrets(f.bits), packs: ceilDiv(len(exps), w.e.lanes)}
+	r := combReader{f: f, w: w, secret: w.secrets(f.shape.rows * f.shape.columns), packs: ceilDiv(len(exps), w.e.lanes)}
 	r.buffers = w.take(f.shape.blocks * w.e.lookupPacks)
 	for i := range r.packs * w.e.lanes {
 		r.secret.set(i, exps[min(i, len(exps)-1)])
@@ -62,14 +62,12 @@ func (r *combReader) indices(block, place, p int) []uint64 {
 }
 
 // column returns the table index formed by one column of exponent l, when the exponent's bits are
-// arranged in the matrix described by c. See [FixedBase].
+// arranged in the matrix described by c. x must be as wide as the whole matrix. See [FixedBase].
 func (x *secrets) column(l int, c comb, column int) uint64 {
 	var digit uint64
 	value := x.value[l*x.words:][:x.words]
-	for row := range c.rows {
-		if bit := uint(row*c.columns + column); bit < uint(x.bits) {
-			digit |= value[bit/64] >> (bit % 64) & 1 << row
-		}
+	for bit := (c.rows-1)*c.columns + column; bit >= 0; bit -= c.columns {
+		digit = digit<<1 | value[uint(bit)/64]>>(uint(bit)%64)&1
 	}
 	return digit
 }
