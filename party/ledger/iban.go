@@ -17,6 +17,15 @@ const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28
 	"NO15 OM23 PK24 PL28 PS29 PT25 QA29 RO24 RS22 RU33 SA24 SC31 SD18 SE24 SI19 SK24 SM27 SO23 ST25 SV28 TL23 TN24 " +
 	"TR26 UA29 VA22 VG24 XK20 YE30"
 
+// registeredLength holds the IBAN length of each country, or 0 if it is not in the registry. It is
+// indexed by the alphabet positions of the code's two letters.
+var registeredLength = func() (table [26][26]int) {
+	for entry := range strings.FieldsSeq(ibanLengths) {
+		table[entry[0]-'A'][entry[1]-'A'], _ = strconv.Atoi(entry[2:]) // cannot fail for the constant
+	}
+	return table
+}()
+
 // NormalizeID returns the form in which ids are converted and compared: composed (Unicode NFC) and,
 // for an IBAN, in upper case without separators.
 func NormalizeID(id string) string { return normalizeIBAN(norm.NFC.String(id)) }
@@ -77,8 +86,10 @@ func compactIBAN(id string) string {
 			c = cmp.Or(width.LookupRune(c).Folded(), c)
 		}
 		switch {
-		case isUpper(c), isDigit(c), isLowerASCII(c):
-			compact = append(compact, byte(unicode.ToUpper(c)))
+		case isUpper(c), isDigit(c):
+			compact = append(compact, byte(c))
+		case isLowerASCII(c):
+			compact = append(compact, byte(c-'a'+'A'))
 		case c == '-', c == '.':
 			punctuated = true
 		case unicode.IsSpace(c), unicode.Is(unicode.Cf, c), c == ':' && string(compact) == "IBAN":
@@ -92,7 +103,7 @@ func compactIBAN(id string) string {
 		strings.ContainsFunc(iban[:2], isDigit) || strings.ContainsFunc(iban[2:4], isUpper) {
 		return id
 	}
-	registered := strings.Contains(ibanLengths, iban[:2]+strconv.Itoa(len(iban)))
+	registered := registeredLength[iban[0]-'A'][iban[1]-'A'] == len(iban)
 	typical := prefixed || (!punctuated && (spaced || !strings.ContainsFunc(iban[8:], isUpper)))
 	both, either := registered && typical, registered || typical
 	if both || (either && validChecksum(iban)) {
