@@ -65,18 +65,20 @@ func (a arrow) at(segment int, t float64) layered.Point {
 	}
 }
 
-// clearance returns the approximate distance from p to the arrow, or +Inf if the arrow does not
-// span p.X.
-func (a arrow) clearance(p layered.Point) float64 {
-	least := math.Inf(1)
+// clearance returns the approximate distance from p to the arrow. It returns limit if that is less,
+// or if the arrow does not span p.X.
+func (a arrow) clearance(p layered.Point, limit float64) float64 {
 	for piece := range len(a.route) - 1 {
-		if (a.route[piece].X-p.X)*(a.route[piece+1].X-p.X) > 0 {
+		from, to := a.route[piece], a.route[piece+1]
+		gap := max(min(from.Y, to.Y)-p.Y, p.Y-max(from.Y, to.Y)) - 1 // at rounds by less than 1
+		if (from.X-p.X)*(to.X-p.X) > 0 || gap > limit {
 			continue
 		}
 		for step := range 33 {
-			on := a.at(piece, float64(step)/32)
-			least = min(least, math.Hypot(on.X-p.X, on.Y-p.Y))
+			if on := a.at(piece, float64(step)/32); math.Abs(on.X-p.X) < limit && math.Abs(on.Y-p.Y) < limit {
+				limit = min(limit, math.Hypot(on.X-p.X, on.Y-p.Y))
+			}
 		}
 	}
-	return least
+	return limit
 }

@@ -38,7 +38,7 @@ func placeLabels(arrows []arrow, down bool) (labels []label) {
 			room := float64(enough)
 			for j, other := range arrows {
 				if j != i {
-					room = min(room, other.clearance(spot.Point))
+					room = other.clearance(spot.Point, room)
 				}
 			}
 			lines := a.linesAt(spot, down, labels)
