@@ -53,11 +53,11 @@ func DecodeOriginal(file io.Reader) (io.ReadCloser, error) {
 	return text.IOReadCloser(), nil
 }
 
-// stamp identifies the content of a companion. It ignores the keys of run.json that change while
-// the scores stay the same.
-func stamp(companion []byte) string {
+// stamp identifies the content of the named companion. It ignores the keys of run.json that change
+// while the scores stay the same.
+func stamp(name string, companion []byte) string {
 	var run map[string]json.RawMessage
-	if DecodeRun(companion, &run) == nil {
+	if name == RunFile && DecodeRun(companion, &run) == nil {
 		delete(run, "superseded_by")
 		delete(run, "local")
 		companion, _ = json.Marshal(run) // cannot fail: the values were just decoded
@@ -69,7 +69,7 @@ func stamp(companion []byte) string {
 func storedStamps(path string) (stamps []string) {
 	for _, name := range companions[filepath.Base(path)] {
 		if text, err := readSmall(filepath.Join(filepath.Dir(path), name), 512<<20); err == nil {
-			stamps = append(stamps, stamp(text))
+			stamps = append(stamps, stamp(name, text))
 		}
 	}
 	return stamps
@@ -91,7 +91,7 @@ func saveOriginal(staged, path string, siblings map[string]disk.File) error {
 				text = new(bytes.Buffer)
 				_ = companion.Text(text) // it has just succeeded for the staged file
 			}
-			stamps = append(stamps, stamp(text.Bytes()))
+			stamps = append(stamps, stamp(name, text.Bytes()))
 		}
 	}
 	table, err := os.Open(staged)
