@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/xml"
 	"fmt"
-	"io"
 	"slices"
 
 	"riskprop/party/analysis/internal/cases"
@@ -19,10 +18,10 @@ func (m Member) nodeFields() []field {
 	return fields
 }
 
-// writeGraph writes cases.graphml. Each row of cases.csv becomes its own node, so cases share no
+// graphML returns cases.graphml. Each row of cases.csv becomes its own node, so cases share no
 // nodes. Edges represent payments, with own funds as self-loops. See
 // https://graphml.graphdrawing.org for the format.
-func (r *Result) writeGraph(to io.Writer) error {
+func (r *Result) graphML() []byte {
 	all := r.Cases()
 	before := make([]int, len(all)+1) // before[i] is the number of nodes preceding case i
 	for i, c := range all {
@@ -39,13 +38,7 @@ func (r *Result) writeGraph(to io.Writer) error {
 	if len(all) > 0 {
 		tail = "\n " + tail
 	}
-	for _, text := range slices.Concat([][]byte{head}, nodes, edges) {
-		if _, err := to.Write(text); err != nil {
-			return err
-		}
-	}
-	_, err := io.WriteString(to, tail)
-	return err
+	return bytes.Join(slices.Concat([][]byte{head}, nodes, edges, [][]byte{[]byte(tail)}), nil)
 }
 
 // appendKeys appends a GraphML key declaration for each field. domain is "node" or "edge".

@@ -54,12 +54,9 @@ type loadedGraph struct {
 
 func networkx(t *testing.T, r *Result) (g loadedGraph) {
 	t.Helper()
-	var graph, messages bytes.Buffer
-	if err := r.writeGraph(&graph); err != nil {
-		t.Fatal(err)
-	}
+	var messages bytes.Buffer
 	c := exec.CommandContext(t.Context(), python, "-I", "-X", "utf8", "-c", loadGraph)
-	c.Stdin, c.Stderr = &graph, &messages
+	c.Stdin, c.Stderr = bytes.NewReader(r.graphML()), &messages
 	out, err := c.Output()
 	// This check also catches an interpreter that is missing or, as on macOS, a stub that always
 	// fails.
