@@ -57,11 +57,17 @@ func (b *book) figures(account uint32, all figures) figures {
 	all.add(behaviour.In+behaviour.Sum, income)
 	all.add(behaviour.Out+behaviour.Sum, b.Out[account].Float())
 	if income > 0 {
-		all[behaviour.Quick] = b.passedOn(account, rows, b.day, 2)
-		all[behaviour.Passed] = b.passedOn(account, rows, b.day, 7)
+		times := make([]float64, 0, 64)
+		for _, row := range rows {
+			times = append(times, b.day(row))
+		}
+		all[behaviour.Quick] = b.passedOn(account, rows, times, 2)
+		all[behaviour.Passed] = b.passedOn(account, rows, times, 7)
 		if b.periods && !b.timed {
-			period := func(row ledger.Payment) float64 { return float64(row.Period) }
-			all[quickPeriod] = b.passedOn(account, rows, period, 0)
+			for i, row := range rows {
+				times[i] = float64(row.Period)
+			}
+			all[quickPeriod] = b.passedOn(account, rows, times, 0)
 		}
 	}
 	return all
@@ -109,35 +115,37 @@ func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []l
 }
 
 // passedOn returns the fraction of account's income that was paid out again within the given time
-// window. A row's time is when(row). As evidence, the result includes the incoming and outgoing
+// window. times holds each row's time. As evidence, the result includes the incoming and outgoing
 // rows between which the most money passed.
 //
 // rows must be sorted by time. Each outgoing payment consumes the oldest unspent income that is
 // recent enough. If times are equal, incoming rows are treated as earlier.
-func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.Payment) float64,
-	window float64) (share figure) {
-	nextIncome := func(rows []ledger.Payment) []ledger.Payment {
-		for len(rows) > 0 && rows[0].To != account {
-			rows = rows[1:]
+func (b *book) passedOn(account uint32, rows []ledger.Payment, times []float64, window float64) (share figure) {
+	nextIncome := func(i int) int {
+		for i < len(rows) && rows[i].To != account {
+			i++
 		}
-		return rows
+		return i
 	}
-	income := nextIncome(rows)
-	var used, most float64 // amount spent from income[0]; largest amount passed between two rows
-	for _, row := range rows {
-		for due := row.Amount; row.To != account && due > 0 && len(income) > 0 && byTime(income[0], row) <= 0; {
+	in := nextIncome(0)
+	var used, most float64 // amount spent from rows[in]; largest amount passed between two rows
+	for out := range rows {
+		if rows[out].To == account {
+			continue
+		}
+		for due := rows[out].Amount; due > 0 && in < len(rows) && (in < out || byTime(rows[in], rows[out]) == 0); {
 			drawn := 0.0
-			if when(row)-when(income[0]) <= window {
-				drawn = min(due, income[0].Amount-used)
+			if times[out]-times[in] <= window {
+				drawn = min(due, rows[in].Amount-used)
 			}
 			if drawn > most {
-				most, share.rows = drawn, append(share.rows[:0], income[0], row)
+				most, share.rows = drawn, append(share.rows[:0], rows[in], rows[out])
 			}
 			share.value += drawn
 			due -= drawn
 			used += drawn
 			if due > 0 {
-				income, used = nextIncome(income[1:]), 0
+				in, used = nextIncome(in+1), 0
 			}
 		}
 	}
