@@ -102,6 +102,9 @@ func ParseScore(text string) (float64, error) {
 	if text == "" {
 		return 0, errMissing
 	}
+	if whole, _, mark, ok := cutPlain(text); ok && mark != ',' && len(whole) == 1 {
+		return strconv.ParseFloat(text, 64)
+	}
 	mark, exponent := '.', 0
 	if strings.Contains(text, ",") {
 		mark = ','

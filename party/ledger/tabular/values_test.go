@@ -38,7 +38,7 @@ func TestParseNumber(t *testing.T) {
 
 func TestParseScore(t *testing.T) {
 	for text, want := range map[string]float64{"0,25": .25, "1.000": 1, "1,000": 1,
-		"12,345 %": .12345, "7%": .07, "2,5E-03": .0025} {
+		"12,345 %": .12345, "7%": .07, "2,5E-03": .0025, "0.250000": .25, "1.": 1, "0": 0} {
 		if got, err := ParseScore(text); err != nil || got != want {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}
