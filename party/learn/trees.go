@@ -81,7 +81,7 @@ func (m moments) score() float64 { return m.gradient * m.gradient / (m.hessian +
 // grower holds the binned training data and working state for growing one forest.
 type grower struct {
 	cuts    [][]float32 // each feature's bin upper bounds, excluding the last bin
-	binned  [][]uint8   // bin numbers, indexed by feature and row
+	binned  [][]uint8   // bin numbers, indexed by row and feature
 	byRow   []moments
 	columns []int // features that the current tree may use
 }
@@ -164,7 +164,9 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 // length of the month changes slightly.
 func newGrower(examples []example) *grower {
 	g, column := &grower{byRow: make([]moments, len(examples))}, make([]float32, len(examples))
-	for j := range examples[0].row {
+	width := len(examples[0].row)
+	g.binned = slices.Collect(slices.Chunk(make([]uint8, len(examples)*width), width))
+	for j := range width {
 		for i, e := range examples {
 			column[i] = e.row[j]
 		}
@@ -177,24 +179,22 @@ func newGrower(examples []example) *grower {
 			}
 		}
 		cuts = slices.Compact(cuts)
-		binned := make([]uint8, len(examples))
 		for i, e := range examples {
 			bin, _ := slices.BinarySearch(cuts, e.row[j])
-			binned[i] = uint8(bin)
+			g.binned[i][j] = uint8(bin)
 		}
 		g.cuts = append(g.cuts, cuts)
-		g.binned = append(g.binned, binned)
 	}
 	return g
 }
 
 func (g *grower) histogram(rows []int32) histogram {
 	h := make(histogram, len(g.columns))
-	for k, j := range g.columns {
-		sums, binned := &h[k], g.binned[j]
-		for _, i := range rows {
-			sum := &sums[binned[i]%bins]
-			*sum = sum.plus(g.byRow[i])
+	for _, i := range rows {
+		m, binned := g.byRow[i], g.binned[i]
+		for k, j := range g.columns {
+			sum := &h[k][binned[j]%bins]
+			*sum = sum.plus(m)
 		}
 	}
 	return h
@@ -225,7 +225,7 @@ func (g *grower) leaf(node int, rows []int32, h histogram) leaf {
 func (g *grower) divide(l leaf) (left, right []int32) {
 	n := 0
 	for at, i := range l.rows {
-		if int(g.binned[l.feature][i]) <= l.bin {
+		if int(g.binned[i][l.feature]) <= l.bin {
 			l.rows[n], l.rows[at] = i, l.rows[n]
 			n++
 		}
