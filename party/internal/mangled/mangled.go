@@ -42,10 +42,10 @@ func Forms(id string) []string {
 	if number == "" || !IsNumber(number) {
 		return nil
 	}
-	forms := []string{number}
+	forms := append(make([]string, 0, 6), number)
 	if len(number) > precision {
 		zeros := strings.Repeat("0", len(number)-precision)
-		double, long := nearestFloat(number, 53), nearestFloat(number, 64)
+		double, long := nearestFloats(number)
 		forms = append(forms,
 			number[:precision]+zeros,     // Excel truncates
 			round(number), round(double), // LibreOffice rounds, from the nearest float64
@@ -55,10 +55,18 @@ func Forms(id string) []string {
 	return slices.DeleteFunc(slices.Compact(forms), func(form string) bool { return form == id })
 }
 
-// nearestFloat returns the value nearest to number that has the given number of significant bits.
-func nearestFloat(number string, bits uint) string {
-	value, _ := new(big.Float).SetPrec(bits).SetString(number) // cannot fail for digits
-	return value.Text('f', 0)
+// nearestFloats returns the values nearest to number that have 53 and 64 significant bits.
+func nearestFloats(number string) (double, long string) {
+	if n, err := strconv.ParseUint(number, 10, 63); err == nil { // much faster, and covers most ids
+		return strconv.FormatUint(uint64(float64(n)), 10), number
+	}
+	exact, _ := new(big.Int).SetString(number, 10) // cannot fail for digits
+	float, value := new(big.Float), new(big.Int)
+	nearest := func(bits uint) string {
+		float.SetPrec(bits).SetInt(exact).Int(value)
+		return value.String()
+	}
+	return nearest(53), nearest(64)
 }
 
 // round rounds a long number to a spreadsheet's precision, half up.
