@@ -1,78 +1,99 @@
 package ledger
 
 import (
-	"encoding/binary"
-	"hash/fnv"
+	"hash/maphash"
 	"slices"
 
 	"riskprop/party/internal/mangled"
+	"riskprop/party/ledger/internal/idtable"
 	"riskprop/party/ledger/warning"
 )
 
-// outcomeKey identifies an event across versions of a labels file. With only id set, it represents
-// any event of the account.
+// outcomeKey identifies an event across versions of a labels file.
 type outcomeKey struct {
 	id, meaning string
 	date        Date
 }
 
-func (k outcomeKey) hash() uint64 {
-	hash := fnv.New64a()
-	_, _ = hash.Write(binary.BigEndian.AppendUint32([]byte(k.id+"\x00"+k.meaning), uint32(k.date))) // never fails
-	return hash.Sum64()
+var outcomeSeed = maphash.MakeSeed()
+
+func (k outcomeKey) hash() uint64 { return maphash.Comparable(outcomeSeed, k) }
+
+// origin holds up to two saved ids that a line may come from. An unused one is empty.
+type origin [2]string
+
+func (o origin) with(id string) origin {
+	if free := slices.Index(o[:], ""); free >= 0 && o[0] != id {
+		o[free] = id
+	}
+	return o
 }
 
-// origins maps a line that a spreadsheet may have produced to up to two saved ids that it may come
-// from.
-type origins map[outcomeKey][]string
+// origins finds the saved ids from which a spreadsheet may have produced the lines of a file.
+type origins struct {
+	accounts  idtable.Table     // numbers the file's ids from 1
+	byAccount []origin          // for any line of an account, by its number; grows on demand
+	byEvent   map[uint64]origin // by outcomeKey.hash
+	badDates  bool              // some line has BadDate
+}
 
-// add records the lines that a spreadsheet may make of e, a saved event that has vanished. If no
-// line has its account any more, they may have any label and date.
-func (o origins) add(e Event, hasAccount bool) {
+// add records the lines that a spreadsheet may have made of e, a saved event that has vanished. If
+// no line has its account any more, they may have any label and date.
+func (o *origins) add(e Event) {
+	hasAccount := o.accounts.Get(e.ID) != 0
 	if hasAccount && e.Unordered { // a case system changes a row when its alert is decided
 		return
 	}
+	dates := append(make([]Date, 0, 3), e.Date)
+	if o.badDates {
+		dates = append(dates, BadDate)
+	}
+	if e.NoDay { // a month becomes its first day
+		dates = append(dates, e.Date/100*100+1)
+	}
 	for _, form := range mangled.Forms(e.ID) {
-		keys := []outcomeKey{{form, e.Meaning, e.Date}, {form, e.Meaning, BadDate}}
-		if e.NoDay { // a month becomes its first day
-			keys = append(keys, outcomeKey{form, e.Meaning, e.Date/100*100 + 1})
+		account := int(o.accounts.Get(form))
+		if account == 0 {
+			continue
+		}
+		for _, date := range dates {
+			key := outcomeKey{form, e.Meaning, date}.hash()
+			o.byEvent[key] = o.byEvent[key].with(e.ID)
 		}
 		if !hasAccount {
-			keys = append(keys, outcomeKey{id: form})
-		}
-		for _, key := range keys {
-			if len(o[key]) < 2 && !slices.Contains(o[key], e.ID) {
-				o[key] = append(o[key], e.ID)
-			}
+			o.byAccount = append(o.byAccount, make([]origin, max(0, account+1-len(o.byAccount)))...)
+			o.byAccount[account] = o.byAccount[account].with(e.ID)
 		}
 	}
 }
 
 // of returns the saved ids that e may come from.
-func (o origins) of(e Event) []string {
-	if saved := o[outcomeKey{e.ID, e.Meaning, e.Date}]; saved != nil {
-		return saved
+func (o *origins) of(e Event) origin {
+	saved, found := o.byEvent[outcomeKey{e.ID, e.Meaning, e.Date}.hash()]
+	if account := int(o.accounts.Get(e.ID)); !found && account < len(o.byAccount) {
+		return o.byAccount[account]
 	}
-	return o[outcomeKey{id: e.ID}]
+	return saved
 }
 
 // matchSaved compares j.Events with j.Format.Saved. It returns the indices of the events that are
 // new, and the origins that the vanished ones provide.
-func (j *Journal) matchSaved() (added []int, vanished origins) {
+func (j *Journal) matchSaved() (added []int, vanished *origins) {
 	// There can be millions of events, so the map holds hashes instead of keys.
 	event := func(e Event) uint64 { return outcomeKey{e.ID, e.Meaning, e.Date}.hash() }
-	account := func(e Event) uint64 { return outcomeKey{id: e.ID}.hash() }
 	unmatched := make(map[uint64]int32) // number of lines that no saved event accounts for
-	for _, e := range j.Events {
+	vanished = &origins{byEvent: make(map[uint64]origin), badDates: j.BadDates.Count > 0}
+	for i, e := range j.Events {
 		unmatched[event(e)]++
-		unmatched[account(e)] = 1
+		if vanished.accounts.Get(e.ID) == 0 {
+			vanished.accounts.Add(e.ID, uint32(i+1))
+		}
 	}
-	vanished = make(origins)
 	for e := range j.Format.Saved {
 		if unmatched[event(e)] > 0 {
 			unmatched[event(e)]--
 		} else {
-			vanished.add(e, unmatched[account(e)] > 0)
+			vanished.add(e)
 		}
 	}
 	for i, e := range j.Events {
@@ -95,18 +116,21 @@ func (j *Journal) compareWithSaved(t *table) {
 		return
 	}
 	added, vanished := j.matchSaved()
-	damaged := slices.ContainsFunc(added, func(i int) bool { return vanished.of(j.Events[i]) != nil })
+	damaged := slices.ContainsFunc(added, func(i int) bool { return vanished.of(j.Events[i])[0] != "" })
 	for _, i := range added {
 		e := j.Events[i]
 		saved := vanished.of(e)
 		isShort := mangled.IsNumber(e.ID) && e.ID[0] != '0' && mangled.ExcessDigits(e.ID) == ""
+		suspect := damaged && (isShort || mangled.LooksRounded(e.ID))
 		t.line = e.Line
 		switch {
-		case saved != nil:
+		case (saved[0] != "" || suspect) && j.BadLines.Count >= maxKept:
+			j.BadLines.Count++ // the message would be discarded
+		case saved[0] != "":
 			j.BadLines.Add(t.errorf(journalID, "%w: %s was %s. Restore it as text. To change it on purpose, remove "+
 				"the line, and add it again after the next run of riskprop monthly",
 				mangled.Err, Quote(e.ID), describeOrigins(saved)))
-		case damaged && (isShort || mangled.LooksRounded(e.ID)):
+		case suspect:
 			j.BadLines.Add(t.errorf(journalID, "a spreadsheet has changed other ids, and may have changed this new "+
 				"one too: check %s before you restore the others", Quote(e.ID)))
 		case mangled.LooksRounded(e.ID):
@@ -120,8 +144,8 @@ func (j *Journal) compareWithSaved(t *table) {
 	j.Events = slices.DeleteFunc(j.Events, func(e Event) bool { return e.ID == "" })
 }
 
-func describeOrigins(saved []string) string {
-	if len(saved) == 1 {
+func describeOrigins(saved origin) string {
+	if saved[1] == "" {
 		return Quote(saved[0])
 	}
 	return "one of several saved ids, such as " + Quote(saved[0]) + " and " + Quote(saved[1])
