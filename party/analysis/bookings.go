@@ -3,8 +3,10 @@ package analysis
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"riskprop/party/human"
@@ -53,7 +55,7 @@ func businessDay(date time.Time) float64 {
 	return float64(days/7*5 + min(days%7, 4))
 }
 
-func (b booking) undated() bool { return math.IsNaN(b.day) }
+func (b *booking) undated() bool { return math.IsNaN(b.day) }
 
 func byDay(a, b booking) int { return cmp.Compare(a.day, b.day) }
 
@@ -79,7 +81,7 @@ type finding struct {
 	inMargin, nearEdge float64
 }
 
-func (c reconciler) size(b booking) float64 {
+func (c reconciler) size(b *booking) float64 {
 	if c.aspect == aspectCount {
 		return b.count
 	}
@@ -120,24 +122,28 @@ func (c reconciler) compare(listed, own []booking) finding {
 	slices.SortStableFunc(doubtful, func(i, j int) int { return cmp.Compare(c.fromEdge(own[i]), c.fromEdge(own[j])) })
 	doubtful = doubtful[:min(len(doubtful), maxDoubtful)]
 	wanted := totalOf(listed)
-	c.rounding = min(0.5, halfCent*float64(len(listed)))
+	// The second term allows for floating-point error, since the sums are added in different orders.
+	c.rounding = min(0.5, halfCent*float64(len(listed))) + 1e-14*c.size(&wanted)
 	result, closest := finding{differs: c.aspect}, math.Inf(1)
-	for subset := range 1 << len(doubtful) {
-		booked, f := move(own, doubtful, subset)
-		sum := totalOf(booked)
-		equal := math.Abs(c.size(sum)-c.size(wanted)) <= c.rounding && (listed == nil || booked != nil)
-		undated := (listed != nil && listed[0].undated()) || (booked != nil && booked[0].undated())
+	p := c.newPlacement(own)
+	for sum := range p.moves(doubtful) {
+		f := finding{inMargin: sum.inMargin, nearEdge: sum.nearEdge}
+		size := c.size(&booking{amount: sum.amount, count: sum.count})
+		equal := math.Abs(size-c.size(&wanted)) <= c.rounding && (listed == nil || sum.rows > 0)
+		undated := (listed != nil && listed[0].undated()) || sum.undated
 		switch excess := sum.count - wanted.count; {
 		case equal && undated:
 			f.unchecked = aspectDate
 			return f
-		case equal && c.covers(booked, listed):
+		case equal && c.covers(p.booked, listed):
 			return f
 		case result.unchecked != "": // keep an inconclusive result unless an exact match is found
 		case equal:
 			result = finding{differs: aspectDate}
-		case c.matchesIfSplit(listed, booked, excess),
-			c.aspect == aspectCount && undated && listed != nil && booked != nil: // undated rows may be totals
+		// A row near a month boundary may sum several payments, some of which the other bank
+		// assigned to a different month.
+		case 0 < excess && excess <= sum.spare && c.covers(p.booked, listed) && c.covers(listed, p.whole),
+			c.aspect == aspectCount && undated && listed != nil && sum.rows > 0: // undated rows may be totals
 			f.unchecked = c.aspect
 			result = f
 		case result.differs == c.aspect && f.nearEdge == 0 && math.Abs(excess) < closest:
@@ -151,22 +157,37 @@ func (c reconciler) compare(listed, own []booking) finding {
 }
 
 // unmatched describes the rows that appear only in the request (listed) or only in our data (own).
-// Two rows match if their sizes and dates are about the same.
+// Each listed row matches the first remaining booking whose size and date are about the same. Both
+// lists must be sorted as for compare.
 func (c reconciler) unmatched(listed, own []booking) (rows []string) {
-	own = slices.Clone(own)
+	bySize := make(map[float64][]int) // indices in own of the bookings that may still match
+	for i, b := range own {
+		bySize[c.size(&b)] = append(bySize[c.size(&b)], i)
+	}
+	sizes, matched := slices.Sorted(maps.Keys(bySize)), make([]bool, len(own))
 	for _, l := range listed {
-		at := slices.IndexFunc(own, func(b booking) bool {
-			// The day comparison is negated so that an unknown day (NaN) matches any day.
-			return math.Abs(c.size(b)-c.size(l)) <= halfCent && !(math.Abs(b.day-l.day) > settlementDays)
-		})
-		if at < 0 {
-			rows = append(rows, l.describe()+" is only in the request")
+		from := sort.Search(len(sizes), func(i int) bool { return c.size(&l)-sizes[i] <= halfCent })
+		to := sort.Search(len(sizes), func(i int) bool { return sizes[i]-c.size(&l) > halfCent })
+		at := len(own)
+		for _, size := range sizes[from:to] {
+			// Comparisons with an unknown day (NaN) are false, so it matches any day.
+			queue := bySize[size]
+			for len(queue) > 0 && (matched[queue[0]] || own[queue[0]].day < l.day-settlementDays) {
+				queue = queue[1:]
+			}
+			bySize[size] = queue
+			if len(queue) > 0 && !(own[queue[0]].day > l.day+settlementDays) {
+				at = min(at, queue[0])
+			}
+		}
+		if at < len(own) {
+			matched[at] = true
 		} else {
-			own = slices.Delete(own, at, at+1)
+			rows = append(rows, l.describe()+" is only in the request")
 		}
 	}
-	for _, b := range own {
-		if !b.margin {
+	for i, b := range own {
+		if !b.margin && !matched[i] {
 			rows = append(rows, b.describe()+" is only in our books")
 		}
 	}
@@ -176,15 +197,6 @@ func (c reconciler) unmatched(listed, own []booking) (rows []string) {
 func (b booking) describe() string {
 	return fmt.Sprintf("%s, %s to %s: %.2f", human.Printable(cmp.Or(b.when, "undated")),
 		human.Printable(b.from.ID), human.Printable(b.to.ID), b.amount)
-}
-
-// matchesIfSplit reports whether splitting rows could make our bookings (booked) match the request
-// (listed). A row near a month boundary may sum several payments, some of which the other bank
-// assigned to a different month. excess is our payment count minus the request's.
-func (c reconciler) matchesIfSplit(listed, booked []booking, excess float64) bool {
-	whole := without(booked, func(b booking) bool { return b.count > 1 && (b.margin || c.atEdge(b)) })
-	spare := totalOf(booked).count - totalOf(whole).count - float64(len(booked)-len(whole))
-	return 0 < excess && excess <= spare && c.covers(booked, listed) && c.covers(listed, whole)
 }
 
 // marginMayHide reports whether a mismatch could be explained by payments just outside the month
@@ -204,33 +216,16 @@ func without[T any](list []T, drop func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), drop)
 }
 
-// move moves bookings into or out of the month. It returns the month's resulting bookings and the
-// amount moved in each direction. Bit i of subset selects own[doubtful[i]] for moving.
-func move(own []booking, doubtful []int, subset int) (booked []booking, f finding) {
-	for i, b := range own {
-		bit := slices.Index(doubtful, i)
-		moved := bit >= 0 && subset>>bit&1 == 1
-		if moved == b.margin {
-			booked = append(booked, b)
-		}
-		if moved && b.margin {
-			f.inMargin += b.amount
-		} else if moved {
-			f.nearEdge += b.amount
-		}
-	}
-	return booked, f
-}
-
 // covers reports whether the first list accounts for the amount or count of every booking in the
 // second. Matching rows must be at most settlementDays apart; an undated row matches any day. The
 // two lists may group payments into rows differently.
 func (c reconciler) covers(have, wanted []booking) bool {
 	used, missing := 0.0, 0.0 // quantity consumed from have[0]; unmatched quantity in wanted
-	for _, b := range wanted {
+	for i := range wanted {
+		b := &wanted[i]
 		need := c.size(b)
 		for need > 0 && len(have) > 0 && !(have[0].day > b.day+settlementDays) {
-			left := c.size(have[0]) - used
+			left := c.size(&have[0]) - used
 			if have[0].day < b.day-settlementDays {
 				left = 0
 			}
@@ -241,6 +236,9 @@ func (c reconciler) covers(have, wanted []booking) bool {
 			}
 		}
 		missing += max(0, need)
+		if missing > c.rounding {
+			return false
+		}
 	}
-	return missing <= c.rounding
+	return true
 }
