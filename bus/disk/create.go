@@ -33,7 +33,7 @@ const (
 // Create writes a new file with exactly the given mode. The data is synced to disk before the file
 // appears at path. If path already exists, the error wraps fs.ErrExist.
 func Create(path string, data []byte, mode fs.FileMode) error {
-	_, _ = sweepBeside(path) // best effort: stale temporary files do not block the write
+	sweepBeside(path) // best effort: stale temporary files do not block the write
 	if err := CheckNew(path); err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 )
@@ -29,8 +28,8 @@ var (
 	// Releases up to 0.3.0 named temporary files .NAME.tmp or .NAME.NUMBER.tmp and did not lock
 	// them. Other programs use such names too, so these files are removed only if NAME is a known
 	// riskprop file.
-	legacySuffix = regexp.MustCompile(`^(\.\d+)?\.tmp$`)
-	legacyFile   = regexp.MustCompile(`^\.((scores|scores-unranked|cases|unmatched|reasons)\.csv|cases\.graphml|` +
+	legacyName = regexp.MustCompile(`^\.(.+?)(\.\d+)?\.tmp$`)
+	legacyFile = regexp.MustCompile(`^\.((scores|scores-unranked|cases|unmatched|reasons)\.csv|cases\.graphml|` +
 		`report\.html|(run|monthly|totals)\.json|.+\.watermark|(accepted-)?invitation\.txt)(\.\d+)?\.tmp$`)
 )
 
@@ -96,15 +95,25 @@ func Sweep(dir string) error {
 	return err
 }
 
-// sweepBeside removes stale temporary files from the folder containing path, and returns the number
-// of active writers of path.
-func sweepBeside(path string) (writers int, err error) {
-	name := filepath.Base(path)
-	live, err := sweep(filepath.Dir(path), func(e fs.DirEntry) bool {
-		suffix, found := strings.CutPrefix(e.Name(), "."+name)
-		return found && !e.IsDir() && legacySuffix.MatchString(suffix)
-	})
-	return len(slices.DeleteFunc(live, func(other string) bool { return other != name })), err
+// sweepBeside removes stale temporary files from the folders containing paths, and returns the
+// number of active writers of each cleaned path. It lists each folder once, and ignores errors.
+func sweepBeside(paths ...string) map[string]int {
+	folders, given, writers := make(map[string]bool), make(map[string]bool), make(map[string]int)
+	for _, path := range paths {
+		folders[filepath.Dir(path)] = true
+		given[filepath.Clean(path)] = true
+	}
+	for dir := range folders {
+		live, _ := sweep(dir, func(e fs.DirEntry) bool {
+			match := legacyName.FindStringSubmatch(e.Name()) // the number may also be part of NAME
+			return match != nil && !e.IsDir() &&
+				(given[filepath.Join(dir, match[1])] || given[filepath.Join(dir, match[1]+match[2])])
+		})
+		for _, name := range live {
+			writers[filepath.Join(dir, name)]++
+		}
+	}
+	return writers
 }
 
 // sweep removes abandoned temporary files and folders from dir, as well as entries matching

@@ -150,3 +150,43 @@ func TestModes(t *testing.T) {
 	remove()
 	wantTree(t, "parent")
 }
+
+// Each sweep tests every lock in the folder, so one for each file would take quadratic time.
+func TestWriteTestsEachLockOnlyAFewTimes(t *testing.T) {
+	attempts := 0
+	tryLock = func(f *os.File) (bool, error) {
+		attempts++
+		return Lock(f)
+	}
+	defer func() { tryLock = Lock }()
+	var files []File
+	for name := 'a'; name <= 'z'; name++ {
+		files = append(files, File{Path: string(name)})
+	}
+	must(t, Output{Dir: t.TempDir()}.Write(files...))
+	if attempts > 3*len(files) {
+		t.Errorf("%d attempts to lock %d files", attempts, len(files))
+	}
+}
+
+func TestWriteNoticesWriterThatBeginsMeanwhile(t *testing.T) {
+	out := Output{Dir: t.TempDir()}
+	other := &staged{Output: out}
+	beginOther := func(io.Writer) error { return other.add(File{Path: "g"}) }
+	if err := out.Write(File{Path: "f", Text: beginOther}, File{Path: "g"}); err == nil {
+		t.Error("wrote a file that another writer has reserved")
+	}
+	must(t, other.discard())
+	wantTree(t, out.Dir)
+	must(t, out.Write(File{Path: "f"}, File{Path: "g"}))
+	wantTree(t, out.Dir, "f=", "g=")
+}
+
+func TestWriteRemovesLegacyFilesOfEachName(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{".f.tmp", ".f.12.tmp", ".g.1.tmp", ".g.1.2.tmp", ".g.tmp", ".g.2.tmp"} {
+		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+	}
+	must(t, Output{Dir: dir}.Write(File{Path: "f"}, File{Path: "g.1"}))
+	wantTree(t, dir, ".g.2.tmp=", ".g.tmp=", "f=", "g.1=")
+}
