@@ -349,7 +349,7 @@ func (m *yamlMap) anyKeys(key string, limit int) (*yamlMap, []string) {
 	for i, entry := range all {
 		keys[i] = m.scalar(key, entry.Key)
 	}
-	return m.mapping(key, keys...), keys
+	return m.mapping(key), keys
 }
 
 // pairs reads a string-to-string mapping and calls add for each entry. If add returns an error, the

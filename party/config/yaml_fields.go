@@ -42,7 +42,7 @@ type yamlMap struct {
 	fields map[string]ast.Node
 }
 
-// mapping converts node to a mapping, allowing only the given keys.
+// mapping converts node to a mapping, allowing only the given keys, or any if keys is nil.
 func (d *document) mapping(name string, node ast.Node, keys []string) *yamlMap {
 	m := &yamlMap{doc: d, token: node.GetToken(), fields: map[string]ast.Node{}}
 	if name != "" {
@@ -51,10 +51,11 @@ func (d *document) mapping(name string, node ast.Node, keys []string) *yamlMap {
 	for _, entry := range entries(node) {
 		key, _ := scalarText(entry.Key)
 		at := entry.Key.GetToken()
+		unknown := keys != nil && !slices.Contains(keys, key)
 		switch _, twice := m.fields[key]; {
-		case !slices.Contains(keys, key) && d.secret:
+		case unknown && d.secret:
 			d.fail(at, "this key is unknown: valid keys are "+strings.Join(keys, ", "))
-		case !slices.Contains(keys, key):
+		case unknown:
 			d.fail(at, fmt.Sprintf("%s%.40s is unknown: valid keys are %s",
 				m.prefix, schema.Printable(key), strings.Join(keys, ", ")))
 		case twice:
@@ -327,7 +328,7 @@ func (m *yamlMap) texts(key string, limit int, validate func(string) error) []st
 	return texts
 }
 
-// mapping parses a field as a nested mapping, allowing only the given keys.
+// mapping parses a field as a nested mapping, allowing only the given keys, or any if keys is nil.
 func (m *yamlMap) mapping(key string, keys ...string) *yamlMap {
 	if !m.require(key) {
 		return &yamlMap{doc: m.doc}
