@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"sort"
 	"strconv"
 	"strings"
 	"unicode"
@@ -10,21 +11,23 @@ import (
 	"golang.org/x/text/width"
 )
 
-// ibanLengths lists the country codes in the IBAN registry, each followed by its IBAN length.
+// ibanLengths lists the country codes in the IBAN registry in ascending order, each followed by its
+// IBAN length.
 const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 " +
 	"DJ27 DK18 DO28 EE20 EG29 ES24 FI18 FK18 FO18 FR27 GB22 GE22 GI23 GL18 GR27 GT28 HN28 HR21 HU28 IE22 IL23 IQ23 " +
 	"IS26 IT27 JO30 KW30 KZ20 LB28 LC32 LI21 LT20 LU20 LV21 LY25 MC27 MD24 ME22 MK19 MN20 MR27 MT31 MU30 NI28 NL18 " +
 	"NO15 OM23 PK24 PL28 PS29 PT25 QA29 RO24 RS22 RU33 SA24 SC31 SD18 SE24 SI19 SK24 SM27 SO23 ST25 SV28 TL23 TN24 " +
 	"TR26 UA29 VA22 VG24 XK20 YE30"
 
-// registeredLength holds the IBAN length of each country, or 0 if it is not in the registry. It is
-// indexed by the alphabet positions of the code's two letters.
-var registeredLength = func() (table [26][26]int) {
-	for entry := range strings.FieldsSeq(ibanLengths) {
-		table[entry[0]-'A'][entry[1]-'A'], _ = strconv.Atoi(entry[2:]) // cannot fail for the constant
-	}
-	return table
-}()
+// hasRegisteredLength reports whether ibanLengths lists iban's country with its length.
+func hasRegisteredLength(iban string) bool {
+	const step = len("AD24 ")
+	entry := iban[:2] + strconv.Itoa(len(iban))
+	_, found := sort.Find(len(ibanLengths)/step+1, func(i int) int {
+		return strings.Compare(entry, ibanLengths[i*step:][:step-1])
+	})
+	return found
+}
 
 // NormalizeID returns the form in which ids are converted and compared: composed (Unicode NFC) and,
 // for an IBAN, in upper case without separators.
@@ -103,7 +106,7 @@ func compactIBAN(id string) string {
 		strings.ContainsFunc(iban[:2], isDigit) || strings.ContainsFunc(iban[2:4], isUpper) {
 		return id
 	}
-	registered := registeredLength[iban[0]-'A'][iban[1]-'A'] == len(iban)
+	registered := hasRegisteredLength(iban)
 	typical := prefixed || (!punctuated && (spaced || !strings.ContainsFunc(iban[8:], isUpper)))
 	both, either := registered && typical, registered || typical
 	if both || (either && validChecksum(iban)) {

@@ -2,6 +2,8 @@ package ledger
 
 import (
 	"math/rand/v2"
+	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -16,6 +18,18 @@ func TestMayChangeMissesNoIBAN(t *testing.T) {
 		}
 		if got, want := NormalizeID(id), compactIBAN(id); got != want {
 			t.Fatalf("%q gives %q, want %q", id, got, want)
+		}
+	}
+}
+
+// The binary search needs entries of equal width in ascending order.
+func TestEveryRegisteredLengthIsFound(t *testing.T) {
+	for entry := range strings.FieldsSeq(ibanLengths) {
+		for length := 15; length <= 34; length++ {
+			want := entry[2:] == strconv.Itoa(length)
+			if got := hasRegisteredLength(entry[:2] + strings.Repeat("0", length-2)); got != want {
+				t.Errorf("%s, %d characters: got %t", entry, length, got)
+			}
 		}
 	}
 }

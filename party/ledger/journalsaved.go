@@ -1,7 +1,8 @@
 package ledger
 
 import (
-	"hash/maphash"
+	"encoding/binary"
+	"hash/fnv"
 	"slices"
 
 	"riskprop/party/internal/mangled"
@@ -15,9 +16,12 @@ type outcomeKey struct {
 	date        Date
 }
 
-var outcomeSeed = maphash.MakeSeed()
-
-func (k outcomeKey) hash() uint64 { return maphash.Comparable(outcomeSeed, k) }
+func (k outcomeKey) hash() uint64 {
+	text := append(append(append(make([]byte, 0, 64), k.id...), 0), k.meaning...)
+	hash := fnv.New64a()
+	_, _ = hash.Write(binary.BigEndian.AppendUint32(text, uint32(k.date))) // never fails
+	return hash.Sum64()
+}
 
 // origin holds up to two saved ids that a line may come from. An unused one is empty.
 type origin [2]string

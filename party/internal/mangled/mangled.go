@@ -5,6 +5,7 @@ package mangled
 import (
 	"errors"
 	"math/big"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,12 +59,15 @@ func Forms(id string) []string {
 // nearestFloats returns the values nearest to number that have 53 and 64 significant bits.
 func nearestFloats(number string) (double, long string) {
 	if n, err := strconv.ParseUint(number, 10, 63); err == nil { // much faster, and covers most ids
-		return strconv.FormatUint(uint64(float64(n)), 10), number
+		if unit := uint64(1) << bits.Len64(n>>53); unit > 1 {
+			n = (n + unit/2 - 1 + n/unit%2) / unit * unit // ties go to the even multiple
+		}
+		return strconv.FormatUint(n, 10), number
 	}
 	exact, _ := new(big.Int).SetString(number, 10) // cannot fail for digits
 	float, value := new(big.Float), new(big.Int)
-	nearest := func(bits uint) string {
-		float.SetPrec(bits).SetInt(exact).Int(value)
+	nearest := func(width uint) string {
+		float.SetPrec(width).SetInt(exact).Int(value)
 		return value.String()
 	}
 	return nearest(53), nearest(64)

@@ -2,6 +2,7 @@ package mangled
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 )
 
@@ -24,6 +25,19 @@ func TestForms(t *testing.T) {
 	} {
 		if got := Forms(id); !slices.Equal(got, want) {
 			t.Errorf("Forms(%s) = %q, want %q", id, got, want)
+		}
+	}
+}
+
+func TestNearestFloatsRoundAsTheHardwareDoes(t *testing.T) {
+	for length := 50; length <= 64; length++ {
+		for offset := range uint64(2100) { // covers ties towards both sides at every length
+			for _, n := range []uint64{1<<(length-1) + offset, 1<<length - 1 - offset} {
+				number, want := strconv.FormatUint(n, 10), strconv.FormatFloat(float64(n), 'f', 0, 64)
+				if double, long := nearestFloats(number); double != want || long != number {
+					t.Fatalf("%d: got %s and %s, want %s and the number itself", n, double, long, want)
+				}
+			}
 		}
 	}
 }
