@@ -98,11 +98,12 @@ func Sweep(dir string) error {
 // sweepBeside removes stale temporary files from the folders containing paths, and returns the
 // number of active writers of each cleaned path. It lists each folder once, and ignores errors.
 func sweepBeside(paths ...string) map[string]int {
-	folders, given, writers := make(map[string]bool), make(map[string]bool), make(map[string]int)
+	folders, given := make(map[string]bool), make(map[string]bool)
 	for _, path := range paths {
 		folders[filepath.Dir(path)] = true
 		given[filepath.Clean(path)] = true
 	}
+	writers := make(map[string]int)
 	for dir := range folders {
 		live, _ := sweep(dir, func(e fs.DirEntry) bool {
 			match := legacyName.FindStringSubmatch(e.Name()) // the number may also be part of NAME

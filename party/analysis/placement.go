@@ -58,12 +58,13 @@ func (p *placement) try(doubtful []int, sum tally, yield func(tally) bool) bool 
 // place puts booking i on its own side of the boundary, or on the other if moved is set. It returns
 // sum with that booking included.
 func (p *placement) place(i int, moved bool, sum tally) tally {
-	b, booked, whole := &p.own[i], &p.booked[i], &p.whole[i]
+	b := &p.own[i]
 	if moved && b.margin {
 		sum.inMargin += b.amount
 	} else if moved {
 		sum.nearEdge += b.amount
 	}
+	booked, whole := &p.booked[i], &p.whole[i]
 	booked.amount, booked.count = 0, 0
 	whole.amount, whole.count = 0, 0
 	if moved != b.margin { // outside the month
