@@ -135,8 +135,10 @@ func (r *Report) notes(words wording) string {
 			list.addf("%s of %s: %s", words.hash, s.Session, s.History)
 		}
 	}
-	for _, c := range r.consortia() {
-		list.addf("%s: %s", words.consortium, c.Fingerprint)
+	if r.Invitation == "" { // an invitation's fingerprint covers the members and their keys
+		for _, c := range r.consortia() {
+			list.addf("%s: %s", words.consortium, c.Fingerprint)
+		}
 	}
 	return joinLines(slices.Concat(list, r.aboutInvitation(), texts{words.hint}), "\n") + "\n"
 }

@@ -106,5 +106,5 @@ func (r *Report) consortia() []Consortium {
 const (
 	ofInvitation  = "The members compare it when they join."
 	notInvitation = "If you have no invitation, ask a member for the consortium fingerprint (not the invitation " +
-		"fingerprint) in its own audit of this session, and compare the two."
+		"fingerprint) in its own audit --all of this session, and compare the two."
 )

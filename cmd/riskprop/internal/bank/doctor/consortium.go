@@ -23,9 +23,7 @@ func (c *checker) checkConsortium() {
 	}
 	c.Fingerprint, c.Digest = v.Fingerprint(), v.Digest()
 	c.Thresholds = v.Thresholds()
-	c.ok("consortium",
-		"%s: all parties must have the invitation fingerprint %s (preferably compare the full fingerprint %s)",
-		path, c.Fingerprint, c.Digest)
+	c.ok("consortium", "%s: all parties must have the full fingerprint %s", path, c.Digest)
 	for _, t := range c.Thresholds {
 		c.ok("threshold", "%s, any %d of the members %s can decrypt scores together",
 			t.Phrase(), t.Threshold+1, human.List(t.Members))

@@ -149,9 +149,9 @@ func TestConsortiumMismatch(t *testing.T) {
 	s.Configure("bob")
 	s.Configure("charlie", "consortium: other.yaml")
 	s.expect("alice", "peers warning no other member")
-	s.expect("charlie", "peers warning alice has a different consortium fingerprint: "+s.Consortium.Fingerprint())
-	s.expect("bob", "peers warning charlie has a different consortium fingerprint: "+other.Fingerprint())
-	s.expect("charlie", "peers warning alice has a different consortium fingerprint", "peers warning bob wrote to the log with consortium members or keys that differ from other.yaml")
+	s.expect("charlie", "peers warning alice has different members or keys")
+	s.expect("bob", "peers warning charlie has different members or keys")
+	s.expect("charlie", "peers warning alice has different members or keys", "peers warning bob wrote to the log with consortium members or keys that differ from other.yaml")
 }
 
 // TestAuditorAddedLater checks that doctor suggests "log create" to an auditor who joined after the

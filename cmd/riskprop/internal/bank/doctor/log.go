@@ -272,7 +272,7 @@ func (l *logCheck) describeMismatch(head *schema.Head) string {
 	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
 		return ""
 	}
-	return "has a different consortium fingerprint: " + head.Note.Digest
+	return "has different members or keys"
 }
 
 // others returns the names of the other members.
@@ -369,7 +369,7 @@ func (l *logCheck) checkPeers() {
 	}
 	if len(l.peers) == 0 {
 		l.warn("peers", "run this again after another member has run riskprop doctor; if one already has, "+
-			"check that you both use the same consortium fingerprint, servers and log name",
+			"check that you both have the same fingerprint, servers and log name",
 			"no other member has written to this log")
 		return
 	}
@@ -386,7 +386,7 @@ func (l *logCheck) checkPeers() {
 		}
 		seen = append(seen, fmt.Sprintf("%s %s (riskprop %s)", name, ago, p.software))
 		if p.mismatch != "" {
-			l.warn("peers", "compare the consortium fingerprint by phone: one of you may have an outdated file",
+			l.warn("peers", "compare the fingerprint above by phone: one of you may have an outdated file",
 				"%s %s", name, p.mismatch)
 		} else if p.software != config.Build() {
 			versions = append(versions, name)

@@ -280,8 +280,11 @@ func TestEvidenceOfSeveralRosters(t *testing.T) {
 	}
 	text := h.mustRunAs("auditor", append(both, "--html", h.path("audit.html"))...)
 	for _, want := range []string{r.Invitation, r.Consortium.Fingerprint, r.Others[0].Fingerprint} {
-		if !strings.Contains(text, want) || !strings.Contains(h.read("audit.html"), want) {
-			t.Errorf("the text or the page lacks %s", want)
+		if !strings.Contains(h.read("audit.html"), want) {
+			t.Errorf("the page lacks %s", want)
+		}
+		if shown := strings.Contains(text, want); shown != (want == r.Invitation) {
+			t.Errorf("the text shows %s: %t", want, shown)
 		}
 	}
 	// Without --session, the grant determines the roster.

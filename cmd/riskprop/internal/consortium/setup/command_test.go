@@ -3,6 +3,7 @@ package setup_test
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,5 +73,36 @@ func TestJoinWithoutConfig(t *testing.T) {
 	const summary = "Main terms in every month:\n  Banks: a, b and c."
 	if got := clitest.Run(t, append(join, "-c", "a")...); !strings.HasPrefix(got.Stdout, summary) {
 		t.Errorf("with -c: %+v", got)
+	}
+}
+
+// Each command prints only the fingerprint that its user needs next: the operator passes on the one
+// that join checks, and the parties then compare the full one.
+func TestOneFingerprintAtATime(t *testing.T) {
+	t.Chdir(t.TempDir())
+	template := "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
+	clitest.Check(t, os.WriteFile("run.yaml", []byte(template), 0o600))
+	var public []string
+	for name, role := range map[string]string{"a": "member", "b": "member", "c": "member", "op": "operator"} {
+		clitest.MustRun(t, "init", name, "--role", role)
+		public = append(public, name+"/"+name+".pub.yaml")
+	}
+	fingerprint := regexp.MustCompile(`([0-9a-f]{4,8}-){7}[0-9a-f]{4,8}`)
+	printed := func(args ...string) []string {
+		got := clitest.Run(t, args...)
+		return fingerprint.FindAllString(got.Stdout+got.Stderr, -1)
+	}
+	server := printed(append([]string{"server-config", "--out=nats", "--dev-ca"}, public...)...)
+	invite := []string{"invite", "-c", "op", "--session=run.yaml", "--server=tls://127.0.0.1:1"}
+	invited := printed(append(invite, public...)...)
+	if len(server) != 0 || len(invited) != 1 {
+		t.Fatalf("server-config prints %q, and invite %q", server, invited)
+	}
+	v, err := config.LoadInvitation("op/invitation.txt", invited[0])
+	clitest.Check(t, err)
+	joined := printed("join", "op/invitation.txt", "--fingerprint", invited[0], "-c", "a")
+	checked := printed("doctor", "-c", "a")
+	if want := []string{v.Digest()}; !slices.Equal(joined, want) || !slices.Equal(checked, want) {
+		t.Errorf("join prints %q, and doctor %q, want %q", joined, checked, want)
 	}
 }

@@ -76,8 +76,9 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.accept(); err != nil {
 		return err
 	}
-	u.Say("%s has joined edition %d. "+
-		"Every party must have the invitation fingerprint %s.", p.Name, edition(v), v.Fingerprint())
+	u.Say("%s has joined edition %d. Compare this full fingerprint with the members directly, once they have joined:",
+		p.Name, edition(v))
+	u.Say("%s", v.Digest())
 	if j.party.Monthly != nil {
 		if err := j.createMonthlyFiles(ctx); err != nil {
 			return err
@@ -173,7 +174,6 @@ func (j *joiner) review(ctx context.Context) error {
 		j.Note("The method neighbourhood works best with a model of your past reports: to train one, set learn: true "+
 			"and reports: hidden under monthly in %s. Until then, the initial scores come from the mapping.", j.file)
 	}
-	j.Say("The full fingerprint is %s. The invitation fingerprint is its first half.", v.Digest())
 	return nil
 }
 

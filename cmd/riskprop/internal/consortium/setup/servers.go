@@ -99,8 +99,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := disk.CreateAll(string(c.Out), list); err != nil {
 		return err
 	}
-	u.Say("Configuration of %s (consortium "+
-		"fingerprint %s):", human.Count(c.Servers, "server"), consortium.Fingerprint())
+	u.Say("Configuration of %s:", human.Count(c.Servers, "server"))
 	var paths []string
 	for _, f := range list {
 		path := filepath.Join(string(c.Out), f.Path)
@@ -231,8 +230,7 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 		return err
 	}
 	path := filepath.Join(string(c.Out), name)
-	u.Say("Wrote the accounts (consortium fingerprint %s) to %s. "+
-		"Give it to the servers' administrator.", consortium.Fingerprint(), path)
+	u.Say("Wrote the accounts to %s. Give it to the servers' administrator.", path)
 	u.Text(guide + "\n")
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": []string{path}})
 }
