@@ -1,5 +1,4 @@
 # A propagation for each month. It is a template for riskprop invite --session.
-# Without an invitation, riskprop party --session monthly.yaml@2026-11 takes part in that of November.
 # run-2026-q4.yaml explains the other fields.
 version: 4
 kind: propagate

@@ -1,4 +1,4 @@
-# A propagation. All members use this very file; what it says is signed by all in the first round.
+# A single run. All members use this very file; what it says is signed by all in the first round.
 # A session's id is never used again.
 version: 4
 kind: propagate

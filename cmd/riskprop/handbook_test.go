@@ -36,17 +36,6 @@ func TestHandbookOnStockServer(t *testing.T) {
 	checkTutorialFiles(t, root)
 }
 
-func TestHandbookLegacyWorkflows(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	root := runPages(t, "", "docs/versions.md")
-	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "accepted-invitation.txt"} {
-		if _, err := os.Stat(filepath.Join(root, "by-hand", file)); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
 // checkTutorialFiles checks the files written by the tutorial in docs/deployment.md. The paths in
 // files must also exist.
 func checkTutorialFiles(t *testing.T, root string, files ...string) {

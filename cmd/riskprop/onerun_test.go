@@ -20,6 +20,7 @@ func runOnStockServer(t *testing.T, script string) *terminal {
 	s := newTerminal(t, fmt.Sprint("NATS_URL=127.0.0.1:", port))
 	s.start(fmt.Sprint("nats-server -js -a 127.0.0.1 -p ", port))
 	copyProjectFolder(t, s.dir, "exampledata")
+	copyProjectFolder(t, s.dir, "configs")
 	script = shellPrelude + "until (: </dev/tcp/127.0.0.1/4222); do sleep 0.1; done\n" + script + "wait $pids\n"
 	script = strings.NewReplacer(":4222", fmt.Sprint(":", port), "/4222)", fmt.Sprint("/", port, ")"),
 		" &\n", " & pids+=\" $!\"\n").Replace(script)
@@ -38,7 +39,7 @@ func TestOneRunOfTheManual(t *testing.T) {
 	s.run("riskprop plain --data exampledata --alert-share 0.1 --out plain")
 	for _, bank := range []string{"alice", "bob", "charlie"} {
 		data := filepath.Join(s.dir, "exampledata", bank)
-		got, err := analysis.Read(data, filepath.Join(s.dir, "pilot", bank, "scores/run-1"))
+		got, err := analysis.Read(data, filepath.Join(s.dir, "single", bank, "scores/run-1"))
 		clitest.Check(t, err)
 		want, err := analysis.Read(data, filepath.Join(s.dir, "plain", bank))
 		clitest.Check(t, err)
@@ -48,14 +49,28 @@ func TestOneRunOfTheManual(t *testing.T) {
 			}
 		}
 	}
-	s.run("riskprop doctor -c pilot/alice --session pilot/run.yaml")
+	s.run("riskprop doctor -c single/alice --session single/run.yaml")
 
-	copyProjectFolder(t, s.dir, "configs")
-	s.run("riskprop invite -c pilot/operator --shared-account --server nats://$NATS_URL " +
-		"--session configs/monthly.yaml --codes configs/codes.yaml pilot/*/*.pub.yaml > invited.txt")
-	s.run("riskprop log create -c pilot/operator")
-	s.run("riskprop join -c pilot/alice pilot/operator/invitation.txt --fingerprint $(tail -1 invited.txt)")
-	s.run("riskprop replay -c pilot/alice --session run-1")
+	s.run("riskprop invite -c single/operator --shared-account --server nats://$NATS_URL " +
+		"--session configs/monthly.yaml --codes configs/codes.yaml single/*/*.pub.yaml > invited.txt")
+	s.run("riskprop log create -c single/operator")
+	s.run("riskprop join -c single/alice single/operator/invitation.txt --fingerprint $(tail -1 invited.txt)")
+	s.run("riskprop replay -c single/alice --session run-1")
+}
+
+// TestUpgradeStepsOfTheManual changes the members of a single run, and then moves to an invitation
+// that lists the former consortium file.
+func TestUpgradeStepsOfTheManual(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	pages := pageSection(t, "docs/trial.md", "## One run between three organisations") + readPage(t, "docs/versions.md")
+	script := strings.Join(codeBlocks(pages, "sh test"), "")
+	script = strings.Replace(script, "max_runs:", "key_bits: 512\nmax_runs:", 1)
+	s := runOnStockServer(t, script)
+	report := s.run("riskprop audit -c single/alice --session run-1 --json")
+	if !strings.Contains(report, `"key_verification":"passed"`) {
+		t.Errorf("the run from before the invitation is not verified: %s", report)
+	}
 }
 
 // TestLibraryExampleOfTheManual runs one cmd/example process per bank, then a second session in

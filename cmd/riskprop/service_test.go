@@ -79,7 +79,7 @@ func signalParty(t *testing.T, args []string, signal syscall.Signal) int {
 
 // The shipped services restart after a crash, but not after a usage error.
 func TestServicesRestartAfterACrash(t *testing.T) {
-	job := configsFolder + "/kubernetes/party.yaml"
+	job := configsFolder + "/kubernetes/monthly.yaml"
 	final := map[string][]string{job: strings.Split(submatch(t, job, `operator: In, values: \[(.*)\]`), ", ")}
 	for _, unit := range globConfigs(t, "systemd/*.service") {
 		final[unit] = strings.Fields(submatch(t, unit, `^RestartPreventExitStatus=(.*)`))

@@ -1,5 +1,5 @@
-# A bank's month, from the export to the report: riskprop monthly, called every day. Use this file
-# or party.yaml, not both. Its files are one Secret, from the folder of riskprop init and join:
+# A bank's month, from the export to the report: riskprop monthly, called every day. Its files are
+# one Secret, from the folder of riskprop init and join:
 #
 #     kubectl create secret generic riskprop-monthly --from-file=config.yaml \
 #       --from-file=identity.yaml --from-file=accepted-invitation.txt --from-file=mapping.yaml
@@ -19,7 +19,13 @@
 # The log names no accounts. To see details, or to run doctor or forget, use shell.patch.
 #
 # There is no metrics_folder here, so the alerts use kube-state-metrics, and none tells of a missing
-# export. party.yaml says how to choose the sizes; this volume also holds the exports.
+# export.
+#
+# The sizes suit a bank with 100,000 accounts. For a larger one, take the processors and the memory
+# from riskprop bench --estimate, and with a memory limit set GOMEMLIMIT to nine tenths of it. The
+# volume holds the exports, the data and the results of every month that is kept: the data and
+# results of 180 million rows, a fifth of a large country, are about 9 GB. Add the free space for
+# prefetching that riskprop check prints: 0.8 GB for 100,000 accounts, and 30 GB for that large bank.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -6,9 +6,9 @@
 #       --from-file=server-key.pem --from-file=ca.pem
 #     kubectl create secret generic riskprop-worker --from-file=ca.pem --from-file=worker.nk
 #
-# Add --from-file=party.nk and --from-file=workers-ca.pem=ca.pem to the party's Secret, and to its party.yaml:
+# Add --from-file=party.nk and --from-file=workers-ca.pem=ca.pem to the bank's Secret, and to its config.yaml:
 #
-#     workers: {servers: ["tls://riskprop-workers:4333"], ca: workers-ca.pem, credentials: party.nk}
+#     workers: {servers: ["tls://riskprop-workers:4333"], ca: /etc/riskprop/workers-ca.pem, credentials: /etc/riskprop/party.nk}
 #
 # Scale the workers at any time, also during a run and to 0 between runs. They see weights and scores.
 apiVersion: apps/v1

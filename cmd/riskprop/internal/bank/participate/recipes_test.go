@@ -71,7 +71,6 @@ func TestUnattendedOutputHasNoCustomerData(t *testing.T) {
 	})
 	party := recipeFlags(t, "party", map[string]string{
 		"configs/systemd/riskprop-party@.service": `ExecStart=\S+ party(.*)`,
-		"configs/kubernetes/party.yaml":           `args: \[party(.*)\]`,
 	})
 	l := newLeague(t)
 	l.serve()
