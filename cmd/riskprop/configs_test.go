@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -182,4 +184,17 @@ func globConfigs(t *testing.T, pattern string) (paths []string) {
 		paths = append(paths, filepath.Join(configsFolder, "..", name))
 	}
 	return paths
+}
+
+// A pilot must measure the terms that the banks would use in production.
+func TestPilotHasTheTermsOfProduction(t *testing.T) {
+	t.Parallel()
+	settings := func(template string) []string {
+		return captures(`(?m)^(\w+: [^#\n]*[^#\s])`, readPage(t, template))
+	}
+	isTime := regexp.MustCompile(`^(deadline|start_by):`).MatchString
+	want := slices.DeleteFunc(settings("configs/neighbourhood.yaml"), isTime)
+	if got := settings("configs/pilot.yaml"); len(got) == 0 || !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
