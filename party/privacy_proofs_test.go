@@ -165,8 +165,8 @@ func (r *recording) openedResidues(owner int) []*big.Int {
 }
 
 // Whoever chose the base of the verification keys or of the randomizers could know a root or a
-// logarithm of it. Both are hashed from the transcript and N (PROTOCOL.md, sections 2.12 and 2.13),
-// or from N alone if the key is verified (section 4.8).
+// logarithm of it. Both are hashed from the transcript and N (PROTOCOL.md, section 8.2),
+// or from N alone if the key is verified (sections 2.12 and 2.13).
 func TestBasesOfTheKeyAreHashed(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
 		n, digest := r.key.N, r.turnOf(0, "theta.2").secrets.Transcript()

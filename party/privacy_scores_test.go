@@ -83,7 +83,7 @@ func TestLongMessagesRepeatNoRandomness(t *testing.T) {
 }
 
 // Ciphertexts keep a mark in their Jacobi symbol, unless the sender flips each symbol by a secret,
-// fresh bit of its own (PROTOCOL.md, section 4.2).
+// fresh bit of its own (PROTOCOL.md, section 2.13).
 func TestJacobiSymbolsAreSecretAndFresh(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
 		if !r.manifest.OwnKey() && !r.manifest.FullRandomizer {

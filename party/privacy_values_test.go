@@ -83,7 +83,7 @@ func (r *recording) draws(u *turn, sent mailing) (draws []draw, known bool) {
 }
 
 // searchDraws returns the draws of a round of the search for a modulus. Such a round is named after
-// its test, so the preparation's step follows from the sealed messages (PROTOCOL.md, section 2).
+// its test, so the preparation's step follows from the sealed messages (PROTOCOL.md, section 2.3).
 func (r *recording) searchDraws(u *turn, sent mailing) []draw {
 	if len(sent[u.bank]) == 0 {
 		return nil

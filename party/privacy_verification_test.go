@@ -10,7 +10,7 @@ import (
 )
 
 // This file covers the secrets that protocol 7 adds to the key generation (PROTOCOL.md, section
-// 4.8).
+// 2.7).
 
 // fieldSharings returns the secrets that the bank shares over the field, and the coefficients that
 // hide them. It returns nothing if the bank sends no shares.

@@ -41,7 +41,7 @@ func isPrime(x int) bool { return big.NewInt(int64(x)).ProbablyPrime(0) }
 
 func pow2(bits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(bits)) }
 
-// The constants must match party/PROTOCOL.md, section 2: m0 = 4·∏ {odd primes up to 31} and M = ∏
+// The constants must match party/PROTOCOL.md, section 8.2: m0 = 4·∏ {odd primes up to 31} and M = ∏
 // {primes 31 < ℓ <= B1}, with the largest B1 such that M·m0 < 2^(k/4-80) for a k-bit modulus. Below
 // 1024 bits, the number of parties replaces 31, and the limit is 2^(k/2-96).
 func TestFormConstants(t *testing.T) {

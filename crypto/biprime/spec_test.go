@@ -12,16 +12,16 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// These tests check the statements in party/PROTOCOL.md, sections 2.2 to 2.7, and in the papers it
+// These tests check the statements in party/PROTOCOL.md, sections 2 and 8.2, and in the papers it
 // cites there. The numbers are small, so that the bounds proved in the papers can be checked by
 // counting.
 
 // The test simulates sieving and candidate generation for thresholds t = 1, 2 and 3, and checks
 // these guarantees of the protocol:
 //
-//   - Section 2.2 and [MWB99, section 3]: the product of the shared units of Z_M is a unit, so no
+//   - Section 8.2 and [MWB99, section 3]: the product of the shared units of Z_M is a unit, so no
 //     prime up to B1 divides p or q.
-//   - Section 2.4: the pieces are ≡ b_i (mod M) and ≡ -1 or 0 (mod m0), so that p ≡ q ≡ 3 (mod 4),
+//   - Section 8.2: the pieces are ≡ b_i (mod M) and ≡ -1 or 0 (mod m0), so that p ≡ q ≡ 3 (mod 4),
 //     and N has exactly k bits.
 //   - Section 2.5: N ≡ 1 (mod m0).
 func TestSieveAndCandidatesOfASimulatedKeygen(t *testing.T) {
@@ -214,7 +214,7 @@ func kind(p, q uint64) string {
 }
 
 // Every biprime passes for every base (party/PROTOCOL.md, section 2.6; [BF97, section 3]). Any
-// other modulus with gcd(N, p+q-1) = 1 passes for at most a quarter of the bases (section 2.7;
+// other modulus with gcd(N, p+q-1) = 1 passes for at most a quarter of the bases (section 8.2;
 // [2024/2072]). The test counts the passing bases for all p <= q <= 151 that are ≡ 3 (mod 4), prime
 // or not. This covers squares of primes, products of prime powers and products of three or more
 // primes. N is limited to 4000 unless slow tests are enabled.

@@ -69,7 +69,7 @@ func isBiprime(n, base *big.Int, p, q []*big.Int) bool {
 	return biprime.Passes(n, modular.ExpBatch(bases, exps, []*big.Int{n}))
 }
 
-// findModulus searches for a modulus as the protocol does (party/PROTOCOL.md, sections 2.2 to 2.7).
+// findModulus searches for a modulus as the protocol does (party/PROTOCOL.md, section 8.2).
 // It returns the modulus and each party's additive pieces of the two prime factors.
 func findModulus(t testing.TB, r io.Reader, parties int) (n *big.Int, p, q []*big.Int) {
 	t.Helper()

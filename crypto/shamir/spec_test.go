@@ -28,7 +28,7 @@ func scripted(bound *big.Int, values ...*big.Int) io.Reader {
 }
 
 // The sieve multiplies secret-shared units pairwise in a tree, with a degree reduction after each
-// level (party/PROTOCOL.md, section 2.3; [GRR98, section 3]). Parties 1..2t+1 re-share their local
+// level (party/PROTOCOL.md, section 8.2; [GRR98, section 3]). Parties 1..2t+1 re-share their local
 // products with degree t. Combining these subshares with the Lagrange coefficients for degree 2t
 // must give degree-t shares of the product. As in the sieve, the modulus is composite.
 func TestDegreeReductionModuloM(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 const coinSize = 32
 
 // challenge is the round in which parties 1 to 2t+1 re-share their shares of r·q, and every party
-// broadcasts a coin of random bytes (PROTOCOL.md, section 4.8). The coins are withheld until all
+// broadcasts a coin of random bytes (PROTOCOL.md, section 2.7). The coins are withheld until all
 // heads are on the log. The heads also commit to the sealed shares, so an error in those cannot
 // depend on the challenge.
 type challenge struct {

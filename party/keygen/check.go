@@ -11,7 +11,7 @@ import (
 var errProduct = errors.New("the shared factors do not multiply to the modulus")
 
 // check is the round in which the parties open a value that is 0 if the modulus is the product of
-// the shared factors (PROTOCOL.md, section 4.8).
+// the shared factors (PROTOCOL.md, section 2.7).
 type check struct {
 	*verification
 	remainder *big.Int // this party's share of that value; nil for an auditor

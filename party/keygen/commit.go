@@ -9,7 +9,7 @@ import (
 )
 
 // commit is the round in which parties 1 to t+1 share random masks, and broadcast commitments to
-// them (PROTOCOL.md, section 4.8).
+// them (PROTOCOL.md, section 2.7).
 type commit struct{ *verification }
 
 func newCommit(s *setup, stats Stats, chosen modulus) *commit {

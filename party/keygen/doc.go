@@ -1,12 +1,12 @@
 // Package keygen generates a threshold Paillier key without a trusted dealer. Every party gets a
 // share of the decryption key, and any t+1 of the n parties can decrypt. The protocol is that of
-// [TNO19], with a verification of the modulus. PROTOCOL.md, sections 2 and 4, specifies it and
+// [TNO19], with a verification of the modulus. PROTOCOL.md, section 2, specifies it and
 // lists the papers.
 //
 // If all parties follow the protocol, no t of them learn the factors of the modulus N = p·q or can
 // decrypt. The search checks ranges and consistency, but not that a party's messages follow from
 // its earlier ones. The verification that follows the search is designed to withstand t parties
-// that lie (PROTOCOL.md, section 4.9).
+// that lie (PROTOCOL.md, section 2.15).
 //
 // # Rounds
 //

@@ -39,7 +39,7 @@ const (
 	freshSize   = 32   // size in bytes of a party's fresh randomness, and of its digest
 )
 
-// agree is the round in which every member broadcasts its manifest (PROTOCOL.md, section 2.1). The
+// agree is the round in which every member broadcasts its manifest (PROTOCOL.md, section 8.3). The
 // protocol assumes that all parties use the same parameters, so this round detects a mismatch early
 // and reports the differing field.
 //
@@ -106,7 +106,7 @@ func (r *agree) Next(party.Inbox) (party.Round, error) { return r.newAttempt(Sta
 func (s *setup) unitWidth() int { return (s.form.M.BitLen() + 7) / 8 }
 
 // sieve is the round that ensures that candidate primes are coprime to M, the product of the primes
-// from 37 up to the sieve bound B1 (PROTOCOL.md, section 2.2; [MWB99, section 3]). For keys below
+// from 37 up to the sieve bound B1 (PROTOCOL.md, section 8.2; [MWB99, section 3]). For keys below
 // 1024 bits, M may include smaller primes. For each candidate prime, parties 1 to t+1 each share a
 // random unit modulo M with degree t. The product of these units is also a unit, and becomes the
 // candidate's residue modulo M. If all t+1 parties follow the protocol, no t parties know it.
@@ -146,7 +146,7 @@ func (r *sieve) Next(in party.Inbox) (party.Round, error) {
 }
 
 // reduce is the round in which parties 1 to 2t+1 multiply their shares of two units and re-share
-// the products (PROTOCOL.md, section 2.3). It runs only if t > 1. The product of two shares lies on
+// the products (PROTOCOL.md, section 8.2). It runs only if t > 1. The product of two shares lies on
 // a polynomial of degree 2t, but the next multiplication needs degree t. Each party obtains a share
 // of degree t by combining the shares it receives with Lagrange coefficients [GRR98, section 3].
 type reduce struct {
@@ -240,7 +240,7 @@ func (r *candidates) sievedResidues(self int) []*big.Int {
 }
 
 // confirm is the round that retests the moduli that passed the biprime round (PROTOCOL.md, section
-// 2.7). It uses enough bases, derived from the transcript, for an error probability of at most
+// 8.2). It uses enough bases, derived from the transcript, for an error probability of at most
 // 2^-κ. That bound assumes gcd(N, p+q-1) = 1, which the theta round checks.
 type confirm struct{ *biprimality }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // respond is the round in which the parties open the masked factors, and check that they are small
-// integers that pass the biprimality test (PROTOCOL.md, section 4.8).
+// integers that pass the biprimality test (PROTOCOL.md, section 2.7).
 type respond struct {
 	*verification
 	commitments [][]*big.Int // one list per dealer

@@ -19,7 +19,7 @@ import (
 )
 
 // The tests in this file run whole sessions, combine all parties' secrets, and check them against
-// PROTOCOL.md, section 2. Degree reduction handles no pairs of units for t = 1, one for t = 2 and
+// PROTOCOL.md, section 8.2. Degree reduction handles no pairs of units for t = 1, one for t = 2 and
 // two for t = 3. With n = 4, one party does not multiply.
 
 // tracedSession is a session with the secrets of all its parties.
@@ -106,7 +106,7 @@ func (w *tracedSession) candidates(check func(a *keygen.Attempt, c int)) {
 }
 
 // TestEveryCandidateHasRequiredForm checks all candidates, including discarded ones, against
-// PROTOCOL.md, sections 2.2, 2.4 and 2.5:
+// PROTOCOL.md, sections 2.4, 2.5 and 8.2:
 //
 //   - No prime up to B1 divides p or q [MWB99, section 3].
 //   - Both are -1 modulo m0 and half as long as N, which has exactly k bits.
@@ -232,7 +232,7 @@ func column(lists [][]*big.Int, c int) (values []*big.Int) {
 }
 
 // TestTheFirstBiprimeIsChosen checks that N is the first candidate that is a product of two primes,
-// and that the search stops at that attempt (PROTOCOL.md, sections 2.6 and 2.7, based on [BF97,
+// and that the search stops at that attempt (PROTOCOL.md, sections 2.6 and 8.2, based on [BF97,
 // section 3]). To exercise the choice, at least one session must have several biprimes in its last
 // attempt.
 func TestTheFirstBiprimeIsChosen(t *testing.T) {
@@ -265,7 +265,7 @@ func TestTheFirstBiprimeIsChosen(t *testing.T) {
 }
 
 // TestConfirmUsesFreshBases recomputes the confirm round's values from the pieces of p and q
-// (PROTOCOL.md, section 2.7). If a base were reused, or known before N, a modulus with more than
+// (PROTOCOL.md, section 8.2). If a base were reused, or known before N, a modulus with more than
 // two factors could pass.
 func TestConfirmUsesFreshBases(t *testing.T) {
 	everySession(t, func(t *testing.T, w *tracedSession) {

@@ -13,7 +13,7 @@ import (
 )
 
 // verification is the state common to the rounds commit, challenge, respond and check, which verify
-// the modulus (PROTOCOL.md, section 4.8). The search trusts every party's values.
+// the modulus (PROTOCOL.md, section 2.7). The search trusts every party's values.
 // These rounds rely only on the honest parties' shares from the candidates round, which determine p
 // and q. A failed check may reveal p and q, so it ends the session.
 type verification struct {

@@ -6,7 +6,7 @@ import (
 	"riskprop/party"
 )
 
-// masked is the round without messages between mask and open; see PROTOCOL.md, section 4.10. Its
+// masked is the round without messages between mask and open; see PROTOCOL.md, section 4.4. Its
 // heads carry the transcript, so they show that all members have read the same masks. Without it,
 // the log could have two helpers decrypt one ciphertext under different masks.
 type masked struct{ next *open }

@@ -7,7 +7,7 @@ import (
 	"riskprop/party/keygen"
 )
 
-// ownKey wraps a key generation round within a propagation; see PROTOCOL.md, section 4.1.
+// ownKey wraps a key generation round within a propagation; see PROTOCOL.md, section 2.
 type ownKey struct {
 	party.Round // current keygen round
 	agreed      *agreed

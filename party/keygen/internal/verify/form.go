@@ -1,6 +1,6 @@
 // Package verify contains the arithmetic with which protocol 7 verifies that a modulus N is the
 // product of the two primes that the parties have shared, even if t parties are malicious.
-// party/PROTOCOL.md specifies it in section 4.8, and gives the argument in section 4.9.
+// party/PROTOCOL.md specifies it in section 2.7, and gives the argument in section 2.15.
 //
 // The factors have the form p = a + S·p' and q = b + S·q', where S, a and b are public ([Form]).
 // The parties hold degree-t shares of p and q over the field F, and take these steps:

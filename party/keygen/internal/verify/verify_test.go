@@ -41,7 +41,7 @@ func newInstance(t *testing.T) instance {
 	return instance{form.Verifier(new(big.Int).Mul(factors[0], factors[1])), factors}
 }
 
-// TestConstants pins the table in party/PROTOCOL.md, section 4.8.
+// TestConstants pins the table in party/PROTOCOL.md, section 2.2.
 func TestConstants(t *testing.T) {
 	type row struct {
 		bits, b1, stepBits, boundBits, expected int

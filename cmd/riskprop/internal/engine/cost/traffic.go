@@ -37,7 +37,7 @@ func Key(m schema.KeygenManifest, n int) (mean, high int) {
 
 // KeyParts returns the terms of [Key]: the bytes for each candidate modulus, the bytes for
 // verifying the accepted one, and the expected number of candidates. They cover the rounds in
-// party/PROTOCOL.md, sections 2.2 to 2.6 and 4.8; the other rounds add little.
+// party/PROTOCOL.md, sections 2.3 to 2.7; the other rounds add little.
 func KeyParts(m schema.KeygenManifest, n int) (candidate, verification, expected int) {
 	form, err := biprime.NewPublicForm(int(m.KeyBits), n)
 	if err != nil {
