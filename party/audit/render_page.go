@@ -94,7 +94,7 @@ func (r *Report) comparisons() []digest {
 	with := "It matches the auditor's own copy of the consortium file."
 	switch {
 	case r.Invitation != "":
-		list = append(list, digest{"Invitation fingerprint", r.Invitation, ofInvitation})
+		list = append(list, digest{"Full fingerprint of the invitation", r.fullFingerprint, ofInvitation})
 		with = "The invitation has these members and keys."
 	case !r.Consortium.Compared:
 		with = "Not compared yet. " + notInvitation

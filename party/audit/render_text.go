@@ -148,7 +148,7 @@ func (r *Report) notes(words wording) string {
 func (r *Report) aboutInvitation() texts {
 	switch {
 	case r.Invitation != "":
-		return texts{"Invitation fingerprint: " + r.Invitation + ". " + ofInvitation}
+		return texts{"Full fingerprint of the invitation: " + r.fullFingerprint + ". " + ofInvitation}
 	case !r.Consortium.Compared:
 		return texts{notInvitation}
 	}

@@ -37,7 +37,8 @@ type Report struct {
 	// if any.
 	Invitation string `json:"invitation,omitempty"`
 
-	live bool // the source is a live log, which may still grow
+	fullFingerprint string // full fingerprint of that invitation, which the members compare
+	live            bool   // the source is a live log, which may still grow
 }
 
 // File identifies a file that was audited.

@@ -79,6 +79,7 @@ func (s *source) checkThreshold(signed int) error {
 func (r *Report) addConsortium(s *source, audited *Session) {
 	if s.known != nil && s.known.Invitation != nil {
 		r.Invitation = s.known.Invitation.Fingerprint()
+		r.fullFingerprint = s.known.Invitation.Digest()
 	}
 	whole := s.consortium
 	if audited.Subset != nil { // include absent members, so that concealing one changes the fingerprint
@@ -104,7 +105,7 @@ func (r *Report) consortia() []Consortium {
 
 // Invitation and consortium fingerprints look alike. These messages help users tell them apart.
 const (
-	ofInvitation  = "The members compare it when they join."
+	ofInvitation  = "Compare it with the one that riskprop doctor prints at a member."
 	notInvitation = "If you have no invitation, ask a member for the consortium fingerprint (not the invitation " +
 		"fingerprint) in its own audit --all of this session, and compare the two."
 )

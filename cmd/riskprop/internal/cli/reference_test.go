@@ -58,7 +58,7 @@ an error only if files remain unwritten or undeleted.
 | Flag | Effect |
 |---|---|
 | '--json' | Writes one JSON value to standard output, and all text to standard error; 'replay' writes one value per line. A command that fails early writes no JSON, so check the exit status first. See [outputs](outputs.md). Every command accepts it, except 'server', 'worker', 'log watch', 'gen', 'audit export', 'audit grant', 'help', 'completion' and 'version'. |
-| '--quiet' | Suppresses progress and status messages. Warnings, errors, JSON and results remain, such as a verdict, a status table or a fingerprint. With '--json', the JSON is the only result. |
+| '--quiet' | Suppresses progress and status messages. Warnings, errors, JSON and results remain, such as a verdict, a status table or the fingerprint from 'invite'. With '--json', the JSON is the only result. |
 | '--json-logs' | For services: every message is a JSON line on standard error. |
 
 ## Environment

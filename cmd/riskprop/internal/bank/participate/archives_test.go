@@ -279,11 +279,12 @@ func TestEvidenceOfSeveralRosters(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	text := h.mustRunAs("auditor", append(both, "--html", h.path("audit.html"))...)
-	for _, want := range []string{r.Invitation, r.Consortium.Fingerprint, r.Others[0].Fingerprint} {
+	full := decoded[struct{ Digest string }](t, h.mustRunAs("auditor", "doctor", "--json")).Digest
+	for _, want := range []string{full, r.Consortium.Fingerprint, r.Others[0].Fingerprint} {
 		if !strings.Contains(h.read("audit.html"), want) {
 			t.Errorf("the page lacks %s", want)
 		}
-		if shown := strings.Contains(text, want); shown != (want == r.Invitation) {
+		if shown := strings.Contains(text, want); shown != (want == full) {
 			t.Errorf("the text shows %s: %t", want, shown)
 		}
 	}
