@@ -146,7 +146,7 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 	}
 	if refused != nil {
 		return fmt.Errorf("nothing was deleted: cannot forget an open month (%s): finish it with riskprop monthly, "+
-			"keep it with --hold, or wait for its deadline, which the operator can set", human.List(refused))
+			"keep it with --except, or wait for its deadline, which the operator can set", human.List(refused))
 	}
 	return nil
 }

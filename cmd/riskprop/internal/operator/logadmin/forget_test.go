@@ -175,6 +175,7 @@ func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, p.month) {
 			t.Errorf("%s: %+v", bank, got)
 		}
+		p.mustRun("forget", "--config="+bank+".yaml", "--before", dates.AddMonths(p.month, 1), "--except", p.month)
 		results := filepath.Join(c.Scores, "run-"+p.month)
 		p.must(os.MkdirAll(results, 0o700))
 		p.write(results+"/scores.csv", "")
