@@ -48,7 +48,7 @@ func TestLateCheatIsIgnored(t *testing.T) {
 		readers := c.untilOpen(t, log, configs)
 		alice, bob := readers[0], readers[1]
 		// Restart charlie as a malicious party.
-		cheat := partytest.NewReader(log, c.cheating(t, 2, configs[2], what == "shifted"))
+		cheat := partytest.NewReader(log, c.cheating(t, 2, configs[2], configs[2].Key, what == "shifted"))
 		run(t, alice, bob)
 		number := bob.Machine.Number()
 		part := schema.Slot{Session: "run", Proto: schema.Propagate, Round: number, To: "charlie", From: "charlie"}

@@ -12,6 +12,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
+	"riskprop/schema"
 )
 
 // capture runs a session and returns the machines and the chunks they sent, both indexed by member.
@@ -44,11 +45,15 @@ type captured struct {
 // final scores to another bank. The N-th roots revealed by threshold decryption are useless without
 // c.
 func TestNobodyElseGetsFinalCiphertexts(t *testing.T) {
+	forVersionAnd4(t, schema.ManifestVersion, testNobodyElseGetsFinalCiphertexts)
+}
+
+func testNobodyElseGetsFinalCiphertexts(t *testing.T, version uint8) {
 	names := []string{"alice", "bob", "charlie"}
-	c := newConsortium(t, names, 512)
-	configs := c.configs(largeCircle(t, names), 2, 0.5, 0.25)
+	c := consortiumFor(t, version, names, 256)
+	configs := c.configs(largeCircleWith(t, rulesOf(version), names), 2, 0.5, 0.25)
 	_, sent := c.capture(t, configs, nil)
-	key := configs[0].Key
+	key, _ := c.keyOf(t, configs, 0)
 	finals := make(map[string]bool) // set of final ciphertexts, reduced modulo N
 	for member, list := range sent {
 		for _, one := range list {

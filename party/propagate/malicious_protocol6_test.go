@@ -111,7 +111,11 @@ func testLies(t *testing.T, version uint8) {
 // bit of every slot revealed.
 func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
 	long.NoRace(t)
-	s := newSession6(t, randomLedgers(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	forEachOwnKeyVersion(t, testNoFlagsWithoutAnHonestBank)
+}
+
+func testNoFlagsWithoutAnHonestBank(t *testing.T, version uint8) {
+	s := newSeededSession(t, version, randomLedgers(t, 3, 8, false), nil)
 	log := s.until("add.27")
 	readers := s.readers(log, nil, tamper("add.27", 2, twice))
 	advanceTo(t, "add.27", readers...)
@@ -212,10 +216,14 @@ func TestJacobiSymbolsAreRandom(t *testing.T) {
 // revealing the error to the others.
 func TestRangeErrorStaysLocal(t *testing.T) {
 	long.Test(t)
+	forEachOwnKeyVersion(t, testRangeErrorStaysLocal)
+}
+
+func testRangeErrorStaysLocal(t *testing.T, version uint8) {
 	banks := [3]books{{"a,0.7\n", paymentFromBob("a", "5"), ""}, {"x,0\n", paymentFromBob("a", "5"), ""}}
 	for _, share := range []uint32{0, 100_000} {
-		s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
-			m.AlertShare, m.KeyBits = share, 256
+		s := newSeededSession(t, version, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
+			m.AlertShare = share
 		})
 		log, key := s.untilScores()
 		seven := key.Embed([]*big.Int{big.NewInt(7 << 24)}).Append(nil)
@@ -231,9 +239,12 @@ func TestRangeErrorStaysLocal(t *testing.T) {
 
 // packingSession returns a session with an alert_share of 2 %, its log up to the first scores
 // round, its key, and the number of slots per ciphertext.
-func packingSession(t *testing.T, banks [3]books) (*session6, *partytest.Log, *paillier.Key, int) {
+func packingSession(t *testing.T, version uint8, banks [3]books) (*session6, *partytest.Log, *paillier.Key, int) {
 	t.Helper()
-	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
+		m.Version = version
+		m.AlertShare = 20_000
+	})
 	log, key := s.untilScores()
 	per, err := propagate.PerCiphertext(s.configs[0].Manifest, 512)
 	if err != nil {
@@ -254,7 +265,7 @@ func TestRepackedScoresLeakWithinBudget(t *testing.T) {
 		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
 	}
 	banks[1] = books{banks[1].accounts[len("z000,0\n"):] + "x,0\n", banks[0].transactions, ""}
-	s, log, key, per := packingSession(t, banks)
+	s, log, key, per := packingSession(t, schema.ManifestVersion3, banks)
 	var packed *modular.Vector
 	fromAlice := tamper("scores.0.0", 1, func(data []byte) []byte { // captures bob's input without changing it
 		packed = mustDecode(t, key.Ring(), data).Exp(big.NewInt(1<<56)).Horner(per, slotBits)
@@ -314,7 +325,7 @@ func TestFlagsLeakScoresBeyondBudget(t *testing.T) {
 	for i := range count*bits - 1 {
 		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
 	}
-	s, log, key, per := packingSession(t, banks)
+	s, log, key, per := packingSession(t, schema.ManifestVersion4, banks)
 	var packed *modular.Vector
 	shares := make([][]byte, 3)
 	fromAlice := func(round string, chunk party.Chunk) party.Chunk { // captures bob's input without changing it
@@ -366,7 +377,7 @@ func TestFalseMaskSpoilsAlerts(t *testing.T) {
 	for i := range 19 {
 		banks[0].accounts += fmt.Sprintf("a%02d,0\n", i)
 	}
-	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	s := newSeededSession(t, schema.ManifestVersion4, readBooks(t, protocol5(), banks), nil)
 	log, key := s.untilScores()
 	var residues *modular.Vector
 	record := tamper("mask", party.Everybody, func(data []byte) []byte {
@@ -432,7 +443,7 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := newSession6(t, ledgers, func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+		s := newSeededSession(t, schema.ManifestVersion4, ledgers, nil)
 		log, key := s.untilScores()
 		mark := tamper("scores.0.1", 0, func([]byte) []byte {
 			return key.Embed([]*big.Int{new(big.Int).Lsh(big.NewInt(1), 44+40)}).Append(nil)

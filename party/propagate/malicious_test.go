@@ -20,7 +20,9 @@ import (
 
 // Bob edits his ledger to try to learn the score (0.7) of alice's account a, despite min_sources:
 // 3.
-func TestEditedAmounts(t *testing.T) {
+func TestEditedAmounts(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion2, testEditedAmounts) }
+
+func testEditedAmounts(t *testing.T, version uint8) {
 	const huge = 1_000_000_000
 	rows := func(amounts ...int) (text string) {
 		for i, amount := range amounts {
@@ -44,7 +46,7 @@ func TestEditedAmounts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ledgers := readBooks(t, protocol5(), [3]books{{"a,0.7\nb,0.1\nc,0.2\nd,0.3\n", c.alice, c.margin},
 				{"x,0\ny,0\n", c.bob + "x,bob,y,bob,1,0,\n", ""}})
-			r := runTrial(t, ledgers, func(m *schema.PropagateManifest) {
+			r := runTrialIn(t, version, ledgers, func(m *schema.PropagateManifest) {
 				m.MinSources, m.Delta = 3, []uint64{m.Delta[0], m.Delta[0]}
 			}, nil)
 			for i, weight := range []float64{0.75, 0.25} { // weight of a's score in x, and in x's payee y
@@ -124,6 +126,10 @@ func TestLyingInAccept(t *testing.T) {
 // Bob has one account. Instead of its final score, he submits the packed first-round scores of its
 // payers for decryption. One ciphertext reveals 15 scores with this key, or 62 with a 2048-bit key.
 func TestOneOpeningRevealsManyScores(t *testing.T) {
+	forVersionAnd4(t, schema.ManifestVersion2, testOneOpeningRevealsManyScores)
+}
+
+func testOneOpeningRevealsManyScores(t *testing.T, version uint8) {
 	const bits, count = 33, 511 / 33
 	var accounts, rows string
 	want := make(map[uint64]bool)
@@ -132,9 +138,9 @@ func TestOneOpeningRevealsManyScores(t *testing.T) {
 		accounts, rows = accounts+fmt.Sprintf("a%d,%v\n", i, score), rows+paymentToBob(fmt.Sprint("a", i), 1, "")
 		want[fixed.Score(score, 32).Uint64()] = true
 	}
-	c := newConsortium(t, threeBanks(), 512)
+	c := consortiumFor(t, version, threeBanks(), 512)
 	configs := c.configs(readBooks(t, protocol5(), [3]books{{accounts, rows, ""}, {"x,0\n", rows, ""}}), 1, 0.5)
-	key := configs[1].Key
+	key, share := c.keyOf(t, configs, 1)
 	decode := func(ring *modular.Ring, data []byte) *modular.Vector {
 		v, err := ring.Decode(data)
 		if err != nil {
@@ -163,7 +169,8 @@ func TestOneOpeningRevealsManyScores(t *testing.T) {
 	if _, done := alice.Round().(*propagate.Done); !done {
 		t.Fatal("alice has noticed:", errs)
 	}
-	opened, err := key.Decrypt(packed, []int{2, 1}, []*modular.Vector{key.PartialDecrypt(configs[1].Share, key.Residues(packed)), help})
+	own := key.PartialDecrypt(share, key.Residues(packed))
+	opened, err := key.Decrypt(packed, []int{2, 1}, []*modular.Vector{own, help})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package propagate_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -63,7 +64,15 @@ type trial struct {
 // bob's messages.
 func runTrial(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest), lie alteration) *trial {
 	t.Helper()
-	c, r := newConsortium(t, threeBanks(), 512), new(trial)
+	return runTrialIn(t, schema.ManifestVersion2, ledgers, change, lie)
+}
+
+// runTrialIn is like runTrial, but passes version to consortiumFor.
+func runTrialIn(t *testing.T, version uint8, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest),
+	lie alteration) *trial {
+	t.Helper()
+	c, r := consortiumFor(t, version, threeBanks(), 256), new(trial)
+	width := cmp.Or(c.ownKeyBits, 512) / 4 // of a ciphertext, in bytes
 	log := c.log(t)
 	var readers []*partytest.Reader
 	for i, config := range c.configs(ledgers, 1, 0.5) {
@@ -74,7 +83,7 @@ func runTrial(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.Propag
 		if i != 1 {
 			alter = func(round string, chunk party.Chunk) party.Chunk {
 				if strings.HasPrefix(round, "scores") && chunk.To != i {
-					r.sent += len(chunk.Data) / config.Key.Ring().Width()
+					r.sent += len(chunk.Data) / width
 				}
 				return chunk
 			}
@@ -97,7 +106,9 @@ func (r *trial) done(t *testing.T, bank int) *propagate.Done {
 
 // Bob's account x receives 100 from account b (score 0.2). Each case varies how the two banks
 // record further payments from account a (score 1).
-func TestMatchingRules(t *testing.T) {
+func TestMatchingRules(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion2, testMatchingRules) }
+
+func testMatchingRules(t *testing.T, version uint8) {
 	pay, wages := paymentToBob("a", 100, ""), paymentToBob("a", 700, "wages")
 	const counted, ignored, unconfirmed = 0.3, 0.1, 0.05
 	for name, c := range map[string]struct {
@@ -128,7 +139,7 @@ func TestMatchingRules(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			other, rules := paymentToBob("b", 100, ""), protocol5()
 			banks := [3]books{{"a,1\nb,0.2\n", other + c.payer, c.payerMargin}, {"x,0\n", other + c.payee, c.payeeMargin}}
-			r := runTrial(t, readBooks(t, rules, banks), nil, nil)
+			r := runTrialIn(t, version, readBooks(t, rules, banks), nil, nil)
 			bob := r.done(t, 1)
 			edges, money := bob.Report.Matching.Peers[0].Unmatched()
 			if !(math.Abs(bob.Scores[0].Final-c.score) <= 1e-9) || r.sent != 1+c.sent || edges != c.edges || money != c.money {
@@ -136,6 +147,9 @@ func TestMatchingRules(t *testing.T) {
 			}
 			if theirs, _ := r.done(t, 0).Report.Matching.Peers[0].Unmatched(); theirs != edges {
 				t.Errorf("alice finds %v of the edges unmatched", theirs)
+			}
+			if version == schema.ManifestVersion4 {
+				return // the remaining sessions have versions 2 and 1
 			}
 			compareWithPlain(t, readBooks(t, rules, banks), 1, []float64{0.5})
 			rules.Reconcile = false

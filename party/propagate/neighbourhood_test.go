@@ -77,7 +77,9 @@ func TestMatchingRulesBackwards(t *testing.T) {
 
 // Bob probes the score (0.7) of alice's account a by paying it from a new account. The only other
 // edge of a has weight 30.
-func TestProbe(t *testing.T) {
+func TestProbe(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion2, testProbe) }
+
+func testProbe(t *testing.T, version uint8) {
 	const other = "a,alice,b,alice,900,0,\n"
 	for name, c := range map[string]struct {
 		minAmount          uint64
@@ -92,7 +94,7 @@ func TestProbe(t *testing.T) {
 		"the minimum, paid truly": {100, paymentFromBob("a", "100"), "", paymentFromBob("a", "100"), 10},
 	} {
 		banks := [3]books{{"a,0.7\nb,0\n", other + c.alice, c.margin}, {"x,0\n", c.bob, ""}}
-		r := runTrial(t, readBooks(t, neighbourhood(c.minAmount), banks), nil, nil)
+		r := runTrialIn(t, version, readBooks(t, neighbourhood(c.minAmount), banks), nil, nil)
 		got, want := r.done(t, 1).Scores[0].G, 0.7*math.Sqrt(c.weight/(30+c.weight))
 		if !(math.Abs(got-want) <= 1e-9) || (r.sent > 0) != (c.weight > 0) {
 			t.Errorf("%s: g is %v, want %v; %d scores sent", name, got, want, r.sent)
@@ -103,15 +105,21 @@ func TestProbe(t *testing.T) {
 // Bob's tags claim that his one-cent payment meets min_amount. Alice must still exclude it, based
 // on her own ledger.
 func TestSenderEnforcesTheMinimum(t *testing.T) {
+	forVersionAnd4(t, schema.ManifestVersion2, testSenderEnforcesTheMinimum)
+}
+
+func testSenderEnforcesTheMinimum(t *testing.T, version uint8) {
 	ledgers := readBooks(t, neighbourhood(100), [3]books{{"a,0.7\n", paymentFromBob("a", "0.01"), ""}, {"x,0\n", paymentFromBob("a", "0.01"), ""}})
-	r := runTrial(t, ledgers, nil, func(round string, chunk party.Chunk) party.Chunk {
-		if round == "agree" && chunk.To == 0 {
+	lied := false
+	r := runTrialIn(t, version, ledgers, nil, func(round string, chunk party.Chunk) party.Chunk {
+		if (round == "agree" || round == "match") && chunk.To == 0 { // version 4 sends the tags in match
 			chunk.Data[20] = 1
+			lied = true
 		}
 		return chunk
 	})
-	if r.sent != 0 || r.done(t, 0).Report.Peers[0].LeftOut != 1 {
-		t.Errorf("%d scores sent, %v", r.sent, r.errs)
+	if !lied || r.sent != 0 || r.done(t, 0).Report.Peers[0].LeftOut != 1 {
+		t.Errorf("lied: %t, %d scores sent, %v", lied, r.sent, r.errs)
 	}
 }
 
@@ -208,12 +216,16 @@ func TestOpenShare(t *testing.T) {
 // Bob may decrypt 11 of his 42 scores. At 3 scores per ciphertext that allows 4 ciphertexts, so he
 // must be blamed for a fifth.
 func TestOpeningMoreThanTheShare(t *testing.T) {
-	c := newConsortium(t, threeBanks(), 512)
+	forVersionAnd4(t, schema.ManifestVersion2, testOpeningMoreThanTheShare)
+}
+
+func testOpeningMoreThanTheShare(t *testing.T, version uint8) {
+	c := consortiumFor(t, version, threeBanks(), 512)
 	configs := c.configsWith(readBooks(t, neighbourhood(0), star(42)), openShare)
 	for _, more := range []int{0, 1} {
 		log, published := c.log(t), 0
 		bob := c.altered(t, 1, configs[1], func(round string, chunk party.Chunk) party.Chunk {
-			if width := configs[1].Key.ResidueRing().Width(); round == "final" && chunk.To == party.Everybody {
+			if width := 512 / 8; round == "final" && chunk.To == party.Everybody {
 				chunk.Data = slices.Concat(chunk.Data, chunk.Data[:more*width])
 				published += len(chunk.Data) / width
 			}

@@ -7,11 +7,13 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/crypto/paillier"
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
+	"riskprop/schema"
 )
 
 // circle returns ledgers for a ring of banks, each with one account that pays the next bank's
@@ -31,24 +33,25 @@ func circle(t *testing.T, names []string) []*ledger.Ledger {
 
 // cheating returns member's machine. If cheats is true, the machine multiplies its first partial
 // decryption by two.
-func (c *consortium) cheating(t *testing.T, member int, config propagate.Config, cheats bool) *party.Machine {
+func (c *consortium) cheating(t *testing.T, member int, config propagate.Config, key *paillier.Key,
+	cheats bool) *party.Machine {
 	t.Helper()
 	if !cheats {
 		return c.machine(t, member, config)
 	}
-	return c.altered(t, member, config, doubled(config, "open", 0))
+	return c.altered(t, member, config, doubled(key, "open", 0))
 }
 
 // doubled returns an alteration that multiplies the partial decryption at index by two in the
 // broadcast for targetRound.
-func doubled(config propagate.Config, targetRound string, index int) alteration {
-	width, done := config.Key.ResidueRing().Width(), false
+func doubled(key *paillier.Key, targetRound string, index int) alteration {
+	width, done := key.ResidueRing().Width(), false
 	return func(round string, chunk party.Chunk) party.Chunk {
 		if round == targetRound && chunk.To == party.Everybody && !done {
 			done = true // leave the proof, which follows in a separate chunk, unchanged
 			data := slices.Clone(chunk.Data)
 			value := new(big.Int).SetBytes(data[index*width : (index+1)*width])
-			value.Mod(value.Lsh(value, 1), config.Key.N).FillBytes(data[index*width : (index+1)*width])
+			value.Mod(value.Lsh(value, 1), key.N).FillBytes(data[index*width : (index+1)*width])
 			chunk.Data = data
 		}
 		return chunk
@@ -59,6 +62,10 @@ func doubled(config propagate.Config, targetRound string, index int) alteration 
 // scores by sending wrong partial decryptions. Every honest member and the auditor must identify
 // them and continue without them.
 func TestWrongPartialDecryption(t *testing.T) {
+	forVersionAnd4(t, schema.ManifestVersion, testWrongPartialDecryption)
+}
+
+func testWrongPartialDecryption(t *testing.T, version uint8) {
 	all := []string{"alice", "bob", "charlie", "dave", "erin"}
 	results := make(map[int][]*propagate.Done) // results of honest sessions, keyed by number of members
 	for _, x := range []struct {
@@ -69,8 +76,8 @@ func TestWrongPartialDecryption(t *testing.T) {
 			continue
 		}
 		names := all[:x.members]
-		c := newConsortium(t, names, 512)
-		configs := c.configs(largeCircle(t, names), 1, 0.5)
+		c := consortiumFor(t, version, names, 256)
+		configs := c.configs(largeCircleWith(t, rulesOf(version), names), 1, 0.5)
 		if results[x.members] == nil {
 			done, err := c.run(t, c.log(t), configs)
 			if err != nil {
@@ -79,11 +86,16 @@ func TestWrongPartialDecryption(t *testing.T) {
 			results[x.members] = done
 		}
 		undisturbed, log := results[x.members], c.log(t)
+		key := configs[0].Key
+		if own := undisturbed[0].Key; own != nil { // the session is seeded, so it generates this key again
+			key = own.Key
+		}
 		var readers []*partytest.Reader
 		var culprits []string
 		for i, config := range configs {
 			cheats := slices.Contains(x.cheats, i)
-			if readers = append(readers, partytest.NewReader(log, c.cheating(t, i, config, cheats))); cheats {
+			readers = append(readers, partytest.NewReader(log, c.cheating(t, i, config, key, cheats)))
+			if cheats {
 				culprits = append(culprits, names[i])
 			}
 		}

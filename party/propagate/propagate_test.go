@@ -170,9 +170,12 @@ func compareFolders(t *testing.T, folders []exampledata.Folder, periods int, del
 // smallNetwork returns ledgers in which bob and charlie each list a transaction that the other does
 // not, and disagree on the amount of a third. Alice's account a has income only from bob's account
 // x.
-func smallNetwork(t *testing.T) []*ledger.Ledger {
+func smallNetwork(t *testing.T) []*ledger.Ledger { return smallNetworkWith(t, ledger.Rules{}) }
+
+// smallNetworkWith is like smallNetwork, but applies rules.
+func smallNetworkWith(t *testing.T, rules ledger.Rules) []*ledger.Ledger {
 	agreed := "x,bob,a,alice,5,0\n"
-	return read(t, map[string]bank{
+	return readWith(t, rules, "", map[string]bank{
 		"alice":   {"a,0.5\n", agreed},
 		"bob":     {"x,0.25\ny,0.75\n", agreed + "x,bob,p,charlie,1,0\ny,bob,p,charlie,2,0\n"},
 		"charlie": {"p,0.125\n", "p,charlie,y,bob,1,0\ny,bob,p,charlie,3,0\n"},
@@ -199,20 +202,26 @@ func TestReport(t *testing.T) {
 }
 
 // TestPolicies checks that stricter manifests reject smallNetwork with the expected errors.
-func TestPolicies(t *testing.T) {
+func TestPolicies(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion, testPolicies) }
+
+func testPolicies(t *testing.T, version uint8) {
+	round, exposed := "round 0 (agree)", "machine 0: round 0 (agree): alice"
+	if version == schema.ManifestVersion4 { // the edge whose amounts differ gives charlie a single source too
+		round, exposed = "round 4 (accept)", "machine 2: round 4 (accept): charlie"
+	}
 	for name, c := range map[string]struct {
 		change       func(*schema.PropagateManifest)
 		text, reason string
 	}{
 		"mismatch": {func(m *schema.PropagateManifest) { m.FailOnMismatch = true },
-			"machine 2: round 0 (agree): the transactions with bob do not match: 0 agreed, 1 only here",
+			"machine 2: " + round + ": the transactions with bob do not match: 0 agreed, 1 only here",
 			"do not match those of another bank"},
 		"disclosure": {func(m *schema.PropagateManifest) { m.LimitDisclosure = true },
-			"machine 0: round 0 (agree): alice has too many accounts that could reveal the score of their single foreign source: 1,",
+			exposed + " has too many accounts that could reveal the score of their single foreign source: 1,",
 			"disclosure.max_single_source"},
 	} {
-		c2 := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
-		configs := c2.configs(smallNetwork(t), 1, 0.5)
+		c2 := consortiumFor(t, version, threeBanks(), 256)
+		configs := c2.configs(smallNetworkWith(t, rulesOf(version)), 1, 0.5)
 		for i := range configs {
 			c.change(&configs[i].Manifest)
 		}
@@ -223,8 +232,8 @@ func TestPolicies(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
-	configs := c.configs(smallNetwork(t), 1, 0.5)
+	c := consortiumFor(t, version, threeBanks(), 256)
+	configs := c.configs(smallNetworkWith(t, rulesOf(version)), 1, 0.5)
 	for i := range configs {
 		configs[i].Manifest.LimitDisclosure, configs[i].Manifest.MaxSingleSource = true, 1
 		configs[i].Manifest.FullRandomizer = true
@@ -261,11 +270,13 @@ func TestChangedInput(t *testing.T) {
 }
 
 // TestNoIDs checks that no account ID appears in a message or on the log.
-func TestNoIDs(t *testing.T) {
-	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
+func TestNoIDs(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion, testNoIDs) }
+
+func testNoIDs(t *testing.T, version uint8) {
+	c := consortiumFor(t, version, threeBanks(), 256)
 	line := "SECRET-X,bob,SECRET-A,alice,4711.0815,0\n"
-	ledgers := read(t, map[string]bank{"alice": {"SECRET-A,0.5\n", line}, "bob": {"SECRET-X,0.5\n", line}},
-		[]string{"alice", "bob", "charlie"})
+	ledgers := readWith(t, rulesOf(version), "",
+		map[string]bank{"alice": {"SECRET-A,0.5\n", line}, "bob": {"SECRET-X,0.5\n", line}}, threeBanks())
 	sealed := 0
 	inspect := func(round string, chunk party.Chunk) party.Chunk { // sees each chunk before it is encrypted
 		if chunk.To != party.Everybody {

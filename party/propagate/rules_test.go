@@ -11,6 +11,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/schema"
 )
 
 // TestRules compares random networks with package plain under random combinations of rules: own
@@ -91,7 +92,9 @@ func TestExclusionWithoutRuleIsBlamed(t *testing.T) {
 
 // TestMinSources checks that min_sources: 3 withholds scores that depend, directly or indirectly,
 // on just one or two foreign accounts, and that the other scores are correct.
-func TestMinSources(t *testing.T) {
+func TestMinSources(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion, testMinSources) }
+
+func testMinSources(t *testing.T, version uint8) {
 	var lines strings.Builder
 	scores := "none,0.5\n"
 	for sources := 1; sources <= 4; sources++ {
@@ -102,11 +105,11 @@ func TestMinSources(t *testing.T) {
 	}
 	own := "none,bob,from1,bob,5,0\nfrom1,bob,next,bob,5,1\nfrom4,bob,well,bob,5,1\n"
 	scores += "next,0.5\nwell,0.5\n"
-	ledgers := read(t, map[string]bank{
+	ledgers := readWith(t, rulesOf(version), "", map[string]bank{
 		"alice": {"s0,1\ns1,1\ns2,1\ns3,1\n", lines.String()},
 		"bob":   {scores, lines.String() + own},
 	}, []string{"alice", "bob", "charlie"})
-	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
+	c := consortiumFor(t, version, threeBanks(), 256)
 	configs := c.configs(ledgers, 2, 0.5)
 	for i := range configs {
 		configs[i].Manifest.MinSources = 3

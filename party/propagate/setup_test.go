@@ -3,12 +3,14 @@ package propagate_test
 import (
 	"flag"
 	"fmt"
+	"math/big"
 	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"riskprop/crypto/fixed"
+	"riskprop/crypto/paillier"
 	"riskprop/party"
 	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
@@ -73,10 +75,18 @@ type consortium struct {
 	keys   []*keygen.Done
 	keygen []*partytest.Log // key generation logs; empty from protocol 6 on
 	seeded bool             // whether the machines replace the system's randomness; see seededSeals
+
+	ownKeyBits int // if not 0, sessions have version 4 and generate a key of this size
 }
 
-// log returns an empty log, which is replayed and audited when the test is over.
-func (c *consortium) log(t tb) *partytest.Log { return replaytest.NewLog(t, c.roster, c.keygen...) }
+// log returns an empty log, which is replayed and audited when the test is over. With ownKeyBits
+// it is not, because replaying each key generation would triple the cost of these tests.
+func (c *consortium) log(t tb) *partytest.Log {
+	if c.ownKeyBits > 0 {
+		return partytest.NewLog(c.roster)
+	}
+	return replaytest.NewLog(t, c.roster, c.keygen...)
+}
 
 // consortia caches consortia by member names and key size, because key generation is slow.
 var consortia = struct {
@@ -122,10 +132,50 @@ func newConsortium(t tb, names []string, bits int) *consortium {
 	return c
 }
 
+// consortiumFor returns a consortium for sessions of the given version. Version 4 sessions are
+// seeded, and generate a key of ownKeyBits. Versions 1 and 2 share a 512-bit key, and the ledgers'
+// rules choose between them.
+func consortiumFor(t tb, version uint8, names []string, ownKeyBits int) *consortium {
+	t.Helper()
+	if version != schema.ManifestVersion4 {
+		return newConsortium(t, names, 512)
+	}
+	roster, ids, err := partytest.Identities(names...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &consortium{roster: roster, ids: ids, seeded: true, ownKeyBits: ownKeyBits}
+}
+
+// forVersionAnd4 runs test for an older version and for version 4.
+func forVersionAnd4(t *testing.T, older uint8, test func(t *testing.T, version uint8)) {
+	for _, version := range []uint8{older, schema.ManifestVersion4} {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) { test(t, version) })
+	}
+}
+
+// rulesOf returns the default rules of a version.
+func rulesOf(version uint8) ledger.Rules {
+	return propagate.Rules(schema.PropagateManifest{Version: version})
+}
+
+// keyOf returns the key of the session with these configurations, and member's share of it.
+func (c *consortium) keyOf(t *testing.T, configs []propagate.Config, member int) (*paillier.Key, *big.Int) {
+	t.Helper()
+	log := partytest.NewLog(c.roster) // no replay: no faults are injected
+	var readers []*partytest.Reader
+	for i, config := range configs {
+		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
+		defer readers[i].Close()
+	}
+	advanceTo(t, "scores.0.0", readers...)
+	return propagate.KeyOf(readers[member].Machine.Round())
+}
+
 // configs returns the configurations of the parties for a session with these ledgers.
 func (c *consortium) configs(ledgers []*ledger.Ledger, periods int, deltas ...float64) []propagate.Config {
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: "run", KeySession: "key",
-		Roster: c.roster.Digest(), Key: c.keys[0].ID, Periods: uint32(periods),
+	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: "run",
+		Roster: c.roster.Digest(), Periods: uint32(periods),
 		ScoreBits: 32, WeightBits: 40, MaxAccounts: 1000, MaxEdges: 10000}
 	rules := ledgers[0].Rules
 	manifest.OwnFunds, manifest.LeaveOut, manifest.Outside = rules.OwnFunds, rules.LeaveOut, rules.Outside
@@ -140,8 +190,15 @@ func (c *consortium) configs(ledgers []*ledger.Ledger, periods int, deltas ...fl
 	}
 	var configs []propagate.Config
 	for i, l := range ledgers {
-		configs = append(configs, propagate.Config{Manifest: manifest, Roster: c.roster, Key: c.keys[i].Key,
-			KeyID: c.keys[i].ID, Share: c.keys[i].Share, Ledger: l})
+		config := propagate.Config{Manifest: manifest, Roster: c.roster, Ledger: l}
+		if m := &config.Manifest; c.ownKeyBits > 0 {
+			m.Version = schema.ManifestVersion4
+			m.KeyBits, m.Threshold = uint32(c.ownKeyBits), uint32(c.roster.Len()-1)/2
+		} else {
+			m.KeySession, m.Key = "key", c.keys[0].ID
+			config.Key, config.KeyID, config.Share = c.keys[i].Key, c.keys[i].ID, c.keys[i].Share
+		}
+		configs = append(configs, config)
 	}
 	return configs
 }

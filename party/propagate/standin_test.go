@@ -20,6 +20,12 @@ import (
 // enough to fill several packed ciphertexts.
 func largeCircle(t *testing.T, names []string) []*ledger.Ledger {
 	t.Helper()
+	return largeCircleWith(t, ledger.Rules{}, names)
+}
+
+// largeCircleWith is like largeCircle, but applies rules.
+func largeCircleWith(t *testing.T, rules ledger.Rules, names []string) []*ledger.Ledger {
+	t.Helper()
 	banks := map[string]bank{}
 	for i, name := range names {
 		next := names[(i+1)%len(names)]
@@ -31,7 +37,7 @@ func largeCircle(t *testing.T, names []string) []*ledger.Ledger {
 		}
 		banks[name], banks[next] = own, other
 	}
-	return read(t, banks, names)
+	return readWith(t, rules, "", banks, names)
 }
 
 // TestBanksStopInAnyRound stops one or more banks during or after the open round. The remaining
@@ -39,9 +45,13 @@ func largeCircle(t *testing.T, names []string) []*ledger.Ledger {
 // read the log later.
 func TestBanksStopInAnyRound(t *testing.T) {
 	long.Gate(t)
+	forVersionAnd4(t, schema.ManifestVersion, testBanksStopInAnyRound)
+}
+
+func testBanksStopInAnyRound(t *testing.T, version uint8) {
 	names := []string{"alice", "bob", "charlie", "dave", "erin"}
-	c := newConsortium(t, names, 512)
-	configs := c.configs(largeCircle(t, names), 1, 0.5)
+	c := consortiumFor(t, version, names, 256)
+	configs := c.configs(largeCircleWith(t, rulesOf(version), names), 1, 0.5)
 	undisturbed, err := c.run(t, c.log(t), configs)
 	if err != nil {
 		t.Fatal(err)
@@ -130,7 +140,7 @@ func TestEveryShareIsChecked(t *testing.T) {
 		for i, config := range configs {
 			var alter alteration
 			if i == 1 {
-				alter = doubled(config, "open", at)
+				alter = doubled(config.Key, "open", at)
 			}
 			readers = append(readers, partytest.NewReader(log, c.altered(t, i, config, alter)))
 		}

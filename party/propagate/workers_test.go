@@ -128,12 +128,17 @@ func (w *recordingWorkers) Run(n int, encode func(int, []byte) []byte) []*modula
 // its scores. Workers must therefore not learn that ciphertext, either as a job result or as the
 // product of two results.
 func TestWorkersLackTheFinalCiphertext(t *testing.T) {
-	c := newConsortium(t, threeBanks(), 512)
-	square := new(big.Int).Mul(c.keys[0].Key.N, c.keys[0].Key.N)
+	forVersionAnd4(t, schema.ManifestVersion2, testWorkersLackTheFinalCiphertext)
+}
+
+func testWorkersLackTheFinalCiphertext(t *testing.T, version uint8) {
+	c := consortiumFor(t, version, threeBanks(), 256)
 	pay := paymentFromBob("a", "5") + paymentToBob("a", 3, "")
 	ledgers := readBooks(t, protocol5(), [3]books{{"a,0.5\n", pay, ""}, {"x,0.25\n", pay, ""}})
 	for _, full := range []bool{false, true} {
 		configs := c.configsWith(ledgers, func(m *schema.PropagateManifest) { m.FullRandomizer = full }, 0.5)
+		key, _ := c.keyOf(t, configs, 0)
+		square := new(big.Int).Mul(key.N, key.N)
 		workers := &recordingWorkers{results: []*big.Int{big.NewInt(1)}}
 		configs[0].Workers = workers
 		final := new(big.Int)
