@@ -4,6 +4,7 @@ import (
 	"crypto/mlkem"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,14 +22,21 @@ import (
 // playOwnKey runs a session of the given version with the alterations in s.Alter, until no member
 // can make progress. It returns requests that replay alice's side with her identity and her grant.
 func (s *fixture) playOwnKey(version uint8) (as, grant request) {
+	s.T.Helper()
+	return s.playOwnKeyUntil(version, 1, "")
+}
+
+// playOwnKeyUntil is like playOwnKey, but the session has size periods of size iterations each, and
+// the members stop on reaching the round named stop.
+func (s *fixture) playOwnKeyUntil(version uint8, size int, stop string) (as, grant request) {
 	t := s.T
 	t.Helper()
 	ids, _ := testbed.KnownIdentities(t)
 	roster := s.Consortium.Roster()
 	session := party.Session{Proto: schema.Propagate, ID: "run-2026", Roster: roster}
 	manifest := schema.PropagateManifest{Version: version, Session: session.ID, Roster: roster.Digest(),
-		Periods: 1, KeyBits: 256, Threshold: 1, MaxEdges: schema.MaxEdges, AlertShare: 20_000, ScoreBits: 24,
-		WeightBits: 28, Delta: []uint64{1 << 27}}
+		Periods: uint32(size), KeyBits: 256, Threshold: 1, MaxEdges: schema.MaxEdges, AlertShare: 20_000, ScoreBits: 24,
+		WeightBits: 28, Delta: slices.Repeat([]uint64{1 << 27}, size)}
 	var readers []*partytest.Reader
 	for i, name := range roster.Names() {
 		rows := "id_source,bank_source,id_destination,bank_destination,amount\n"
@@ -54,7 +62,7 @@ func (s *fixture) playOwnKey(version uint8) (as, grant request) {
 		moved = false
 		for _, r := range readers {
 			// Alice runs until she must wait, so that she is the first to find an error.
-			for again := r.Err() == nil; again; {
+			for again := r.Err() == nil; again && r.Machine.Name() != stop; {
 				stepped, err := r.Step()
 				if effect, due := r.Machine.AbortFor(err); due {
 					noError(t, s.Log.Append(effect))
@@ -76,6 +84,11 @@ func (s *fixture) playOwnKey(version uint8) (as, grant request) {
 // A bank that lies in the key generation can learn the key, and no other reader notices. A replay
 // of its side finds its first false message, with its identity or with its grant.
 func TestReplayExposesFalseKeyGeneration(t *testing.T) {
+	t.Run("version 3", func(t *testing.T) { testReplayExposesFalseKeyGeneration(t, schema.ManifestVersion3) })
+	t.Run("version 4", func(t *testing.T) { testReplayExposesFalseKeyGeneration(t, schema.ManifestVersion4) })
+}
+
+func testReplayExposesFalseKeyGeneration(t *testing.T, version uint8) {
 	const bob = 1
 	flip := func(data []byte) []byte { data[len(data)-1] ^= 1; return data }
 	for _, c := range []struct {
@@ -89,9 +102,12 @@ func TestReplayExposesFalseKeyGeneration(t *testing.T) {
 		{"confirm", party.Everybody, flip},
 		{"share", bob, flip},
 	} {
+		if version == schema.ManifestVersion4 && (c.round == "sieve" || c.round == "confirm") {
+			continue // protocol 7 has neither round; TestKeyVerification covers its new ones
+		}
 		s := newFixture(t)
 		s.Alter = altering("alice", c.round, c.to, c.change)
-		as, grant := s.playOwnKey(schema.ManifestVersion3)
+		as, grant := s.playOwnKey(version)
 		for _, o := range []request{as, grant} {
 			o.JSON = true
 			text, err := run(t, o)

@@ -2,6 +2,8 @@ package audit
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,15 +48,37 @@ func TestCheats(t *testing.T) {
 				s.BeginRun()
 			}
 			s.Play(map[string]int{"alice": c.until, "bob": c.until, "charlie": c.until})
-			file := s.export("alice.rplog", "alice")
-			text, err := run(t, request{File: []string{file}, As: "alice", Config: "alice.yaml"})
-			if want := "alice sent a record that does not follow from its data: " + c.subject + " in round"; !errors.Is(err, ErrRefuted) || !strings.Contains(text, want) {
-				t.Errorf("%v, want %s in %s", err, want, text)
-			}
-			if text, _ = run(t, request{File: []string{file}}); strings.Contains(text, "does not follow from") {
-				t.Errorf("it was found without the bank: %s", text)
-			}
+			checkExposed(t, []string{s.export("alice.rplog", "alice")}, regexp.QuoteMeta(c.subject)+" in round")
 		})
+		// In version 4, which has no sieve, the members stop in the round after the false message.
+		stop, exists := map[string]string{"candidates": "moduli", "scores.0.1": "scores.1.0",
+			"scores.1.0": "scores.1.1", "final": "mask"}[c.round]
+		if !exists {
+			continue
+		}
+		t.Run(name+", version 4", func(t *testing.T) {
+			s := newFixture(t)
+			s.Alter = altering("alice", c.round, c.to, c.change)
+			as, _ := s.playOwnKeyUntil(schema.ManifestVersion4, 2, stop)
+			// Round numbers depend on the search for the key, so match the round's name.
+			slot, err := schema.ParseSubject(c.subject)
+			noError(t, err)
+			checkExposed(t, as.File, fmt.Sprintf(`\S+\.%s\.alice\.0 in round \d+ \(%s\)`, slot.To, c.round))
+		})
+	}
+}
+
+// checkExposed checks that a replay of alice's side finds the false record that pattern describes,
+// and that an audit without her secrets does not.
+func checkExposed(t *testing.T, files []string, pattern string) {
+	t.Helper()
+	want := regexp.MustCompile("alice sent a record that does not follow from its data: " + pattern)
+	text, err := run(t, request{File: files, As: "alice", Config: "alice.yaml"})
+	if !errors.Is(err, ErrRefuted) || !want.MatchString(text) {
+		t.Errorf("%v, want %s in %s", err, want, text)
+	}
+	if text, _ = run(t, request{File: files}); strings.Contains(text, "does not follow from") {
+		t.Errorf("it was found without the bank: %s", text)
 	}
 }
 

@@ -76,24 +76,41 @@ func TestTampering(t *testing.T) {
 				if many := len(all) > 100 && slot.Proto == schema.Keygen; (many && i%7 > 0) || isVote(r) {
 					continue
 				}
-				changed := append([]bus.Record{}, all...)
-				changed[i].Data = append([]byte{}, r.Data...)
-				changed[i].Data[len(r.Data)/2] ^= 1
-				text, err := run(t, request{File: []string{copyWithRecords(t, path, "changed.rplog", changed)}})
 				nearAbort := slot.Round >= last || (slot.Round == last-1 && slot.To == "bob")
-				uncovered := !s.Reader("alice").Machine.Done() && nearAbort
-				if (!errors.Is(err, ErrRefuted) && !uncovered) || !strings.Contains(text, r.Subject) {
-					t.Errorf("%s changed: %v in %s", r.Subject, err, text)
-				}
-				text, err = run(t, request{All: true, File: []string{copyWithRecords(t, path, "changed.rplog", slices.Delete(slices.Clone(all), i, i+1))}})
-				located := strings.Contains(text, strings.TrimSuffix(r.Subject, "head")) || strings.Contains(text, " waits for ")
-				detected := errors.Is(err, ErrRefuted) && located
-				deniesRelease := strings.Contains(text, "No scores were released")
-				if !uncovered && (!detected || deniesRelease) {
-					t.Errorf("%s dropped: %v in %s", r.Subject, err, text)
-				}
+				checkTampering(t, path, all, i, !s.Reader("alice").Machine.Done() && nearAbort)
 			}
 		})
+	}
+	t.Run("version 4", func(t *testing.T) {
+		as, _ := newFixture(t).playOwnKey(schema.ManifestVersion4)
+		all := records(t, as.File[0])
+		for i := 0; i < len(all); i += 37 { // a sample, since each audit verifies the key
+			if !isVote(all[i]) {
+				checkTampering(t, as.File[0], all, i, false)
+			}
+		}
+	})
+}
+
+// checkTampering alters and then removes all[i], a record of the export at path. If uncovered is
+// set, no signature covers the record, so the audit need not fail.
+func checkTampering(t *testing.T, path string, all []bus.Record, i int, uncovered bool) {
+	t.Helper()
+	r := all[i]
+	changed := append([]bus.Record{}, all...)
+	changed[i].Data = append([]byte{}, r.Data...)
+	changed[i].Data[len(r.Data)/2] ^= 1
+	text, err := run(t, request{File: []string{copyWithRecords(t, path, "changed.rplog", changed)}})
+	if (!errors.Is(err, ErrRefuted) && !uncovered) || !strings.Contains(text, r.Subject) {
+		t.Errorf("%s changed: %v in %s", r.Subject, err, text)
+	}
+	rest := slices.Delete(slices.Clone(all), i, i+1)
+	text, err = run(t, request{All: true, File: []string{copyWithRecords(t, path, "changed.rplog", rest)}})
+	located := strings.Contains(text, strings.TrimSuffix(r.Subject, "head")) || strings.Contains(text, " waits for ")
+	detected := errors.Is(err, ErrRefuted) && located
+	deniesRelease := strings.Contains(text, "No scores were released")
+	if !uncovered && (!detected || deniesRelease) {
+		t.Errorf("%s dropped: %v in %s", r.Subject, err, text)
 	}
 }
 
