@@ -156,8 +156,15 @@ func TestOpenRefusesMalleatedSignatures(t *testing.T) {
 }
 
 func TestOpenRefusesEveryChangedByte(t *testing.T) {
+	typed := sampleHead
+	typed.Protocol = Protocol7
+	t.Run("protocol 4", func(t *testing.T) { testOpenRefusesEveryChangedByte(t, sampleHead) })
+	t.Run("protocol 7", func(t *testing.T) { testOpenRefusesEveryChangedByte(t, typed) })
+}
+
+func testOpenRefusesEveryChangedByte(t *testing.T, head Head) {
 	roster := testRoster(t)
-	raw := SignHead(headSlot(), sampleHead, signer("alice"))
+	raw := SignHead(headSlot(), head, signer("alice"))
 	subject := headSlot().Subject()
 	for at := range raw {
 		for _, flip := range []byte{1, 2, 0x10, 0x80, 0xff} {
