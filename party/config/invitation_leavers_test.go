@@ -6,7 +6,7 @@ import (
 )
 
 func TestLeavers(t *testing.T) {
-	const template = "version: 3\nkind: propagate\nsession: run-MONTH\nperiods: 1\niterations: 1\ndelta: 0.8\n" +
+	const template = "version: 4\nkind: propagate\nsession: run-MONTH\nperiods: 1\niterations: 1\ndelta: 0.8\n" +
 		"covers: MONTH\n"
 	first := firstEdition(t)
 	first.Session = fileWith(t, template+"deadline: 20d after MONTH\n")
