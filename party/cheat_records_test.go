@@ -360,16 +360,19 @@ func TestUnplannedRecipient(t *testing.T) {
 // TestTwoHeads has bob sign two heads in one round; the log shows one to alice and the other to
 // charlie. Each must stop at the other's next head, as must an auditor. Nobody is blamed, because a
 // party cannot tell whether its peer is lying or was shown a different log.
-func TestTwoHeads(t *testing.T) {
+func TestTwoHeads(t *testing.T) { forOldestAndNewest(t, testTwoHeads) }
+
+func testTwoHeads(t *testing.T, protocol uint8) {
 	var sides [2]*world
 	for i := range sides {
 		w := newWorld(t)
 		s := newOutgoing(t, w)
+		s.head.Protocol = protocol
 		s.to(schema.All).editBody(func(b *schema.PartBody) { b.Data = []byte{byte(i), 0, 0, 0} })
 		s.seal()
 		s.send()
 		sides[i] = w
-		first := echo{rounds: 2, count: 1}
+		first := echo{rounds: 2, count: 1, protocol: protocol}
 		errs := runToEnd(t, w.log, []*party.Machine{w.machine(t, 0, 0, first), w.machine(t, 2, 0, first)},
 			[]bool{false, false})
 		if err := errors.Join(errs...); err != nil {
@@ -386,7 +389,7 @@ func TestTwoHeads(t *testing.T) {
 		other  string
 	}{{0, "charlie"}, {2, "alice"}, {-1, "charlie"}} {
 		w, there := sides[i%2], sides[1-i%2]
-		m := w.machine(t, c.reader, 0, echo{rounds: 2, count: 1})
+		m := w.machine(t, c.reader, 0, echo{rounds: 2, count: 1, protocol: protocol})
 		view := replaytest.NewLog(t, w.roster)
 		for _, subject := range w.log.Order {
 			if slot, err := schema.ParseSubject(subject); err == nil && slot.Round == 0 {

@@ -16,7 +16,7 @@ func setUpRound(t *testing.T, first echo, heads ...string) (*world, *party.Machi
 	t.Helper()
 	w := newWorld(t)
 	for i := range 3 {
-		w.send(t, w.machine(t, i, 0, echo{rounds: 2, count: 1}))
+		w.send(t, w.machine(t, i, 0, echo{rounds: 2, count: 1, protocol: first.protocol}))
 	}
 	m := w.machine(t, 0, 0, first)
 	for _, from := range heads {
@@ -174,8 +174,10 @@ func complete(t *testing.T, w *world, m *party.Machine, change func(schema.Slot,
 
 // TestChangedPart checks that a part that does not match its signed digest is rejected as
 // untrusted, and that the genuine part is still accepted afterwards.
-func TestChangedPart(t *testing.T) {
-	w, m := setUpRound(t, echo{rounds: 2, count: 1}, "bob", "charlie")
+func TestChangedPart(t *testing.T) { forOldestAndNewest(t, testChangedPart) }
+
+func testChangedPart(t *testing.T, protocol uint8) {
+	w, m := setUpRound(t, echo{rounds: 2, count: 1, protocol: protocol}, "bob", "charlie")
 	err := complete(t, w, m, func(slot schema.Slot, raw []byte) []byte {
 		changed := append([]byte{}, raw...)
 		changed[0] ^= 1

@@ -32,6 +32,11 @@ func threeMembers(t *testing.T) ([]*Identity, *schema.Roster) {
 // TestGrantIsOfOneSession checks that the session keys alice grants decrypt bob's messages to her
 // in that session only, and contain neither her signing key nor her seed.
 func TestGrantIsOfOneSession(t *testing.T) {
+	t.Run("protocols 4 and 5", func(t *testing.T) { testGrantIsOfOneSession(t, NewSessionKeys) })
+	t.Run("protocols 6 and 7", func(t *testing.T) { testGrantIsOfOneSession(t, NewHybridKeys) })
+}
+
+func testGrantIsOfOneSession(t *testing.T, newKeys func(*Identity, Session, [32]byte) (SessionKeys, error)) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -41,7 +46,7 @@ func TestGrantIsOfOneSession(t *testing.T) {
 	ids, roster := threeMembers(t)
 	alice, bob := ids[0], ids[1]
 	keysOf := func(id *Identity, session Session) SessionKeys {
-		keys, err := NewSessionKeys(id, session, [32]byte{})
+		keys, err := newKeys(id, session, [32]byte{})
 		must(err)
 		return keys
 	}

@@ -19,6 +19,7 @@ import (
 // one four-byte element and sends count elements to every member, including itself.
 type echo struct {
 	members, rounds, count int
+	protocol               uint8 // 0 means schema.Protocol
 	inboxes                []party.Inbox
 	verify                 func(party.Message, []byte) error
 	next                   func(party.Inbox) error
@@ -30,7 +31,7 @@ func (r *echo) Plan() party.Plan {
 		return party.Ended{}.Plan()
 	}
 	messages := append(party.EachToAll(r.members, 4, 1), party.EachToEach(r.members, r.members, 4, r.count)...)
-	return party.Plan{Name: fmt.Sprintf("echo %d", len(r.inboxes)), Messages: messages}
+	return party.Plan{Name: fmt.Sprintf("echo %d", len(r.inboxes)), Protocol: r.protocol, Messages: messages}
 }
 
 func (r *echo) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
@@ -72,6 +73,13 @@ func (r *echo) Next(in party.Inbox) (party.Round, error) {
 	next := *r
 	next.inboxes = append(append([]party.Inbox{}, r.inboxes...), in)
 	return &next, nil
+}
+
+// forOldestAndNewest runs test for protocols 4 and 7, whose heads and session keys differ.
+func forOldestAndNewest(t *testing.T, test func(t *testing.T, protocol uint8)) {
+	for _, protocol := range []uint8{schema.Protocol, schema.Protocol7} {
+		t.Run(fmt.Sprint("protocol ", protocol), func(t *testing.T) { test(t, protocol) })
+	}
 }
 
 // world is a test fixture with a roster, its members' identities and a shared log.
@@ -244,9 +252,11 @@ func TestChunksSharingAnArray(t *testing.T) {
 }
 
 // TestSealed checks that private messages are not on the log in the clear.
-func TestSealed(t *testing.T) {
+func TestSealed(t *testing.T) { forOldestAndNewest(t, testSealed) }
+
+func testSealed(t *testing.T, protocol uint8) {
 	w := newWorld(t)
-	machines := w.machines(t, echo{rounds: 1, count: 8})
+	machines := w.machines(t, echo{rounds: 1, count: 8, protocol: protocol})
 	if err := partytest.Run(w.log, machines...); err != nil {
 		t.Fatal(err)
 	}

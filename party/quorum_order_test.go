@@ -74,13 +74,15 @@ func TestDoneThenAbortedInConfirm(t *testing.T) {
 }
 
 // TestHiddenHead checks that alice blames nobody if the log hides a head from her.
-func TestHiddenHead(t *testing.T) {
+func TestHiddenHead(t *testing.T) { forOldestAndNewest(t, testHiddenHead) }
+
+func testHiddenHead(t *testing.T, protocol uint8) {
 	w := newWorld(t)
-	ms := w.machines(t, echo{rounds: 2, count: 1})
+	ms := w.machines(t, echo{rounds: 2, count: 1, protocol: protocol})
 	readers := []*partytest.Reader{partytest.NewReader(w.log, ms[0]), partytest.NewReader(w.log, ms[1]),
 		partytest.NewReader(w.log, ms[2])}
 	run(t, readers...)
-	m := w.machine(t, 0, 0, echo{rounds: 2, count: 1})
+	m := w.machine(t, 0, 0, echo{rounds: 2, count: 1, protocol: protocol})
 	if err := m.Apply(w.event(t, headSlot(0, "alice"))); err != nil {
 		t.Fatal(err)
 	}
