@@ -105,7 +105,7 @@ func (r *Report) consortia() []Consortium {
 
 // Invitation and consortium fingerprints look alike. These messages help users tell them apart.
 const (
-	ofInvitation  = "Compare it with the one that riskprop doctor prints at a member."
+	ofInvitation  = "A member's riskprop doctor must print the same, if you both have the latest edition."
 	notInvitation = "If you have no invitation, ask a member for the consortium fingerprint (not the invitation " +
 		"fingerprint) in its own audit --all of this session, and compare the two."
 )
