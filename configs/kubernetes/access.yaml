@@ -27,14 +27,14 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       initContainers:
         - name: layout # Kubernetes would make a folder in place of a missing labels.csv
-          image: riskprop:0.9.0-shell
+          image: riskprop:0.10.0-shell
           command: [sh, -ec, "umask 077; mkdir -p data scores; test -e labels.csv || echo id,label,date >labels.csv"]
           workingDir: /volume
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: state, mountPath: /volume}]
       containers:
         - name: shell
-          image: riskprop:0.9.0-shell
+          image: riskprop:0.10.0-shell
           command: [sleep, infinity]
           workingDir: /var/lib/riskprop
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -90,7 +90,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: shell
-          image: riskprop:0.9.0-shell
+          image: riskprop:0.10.0-shell
           command: [sleep, infinity]
           workingDir: /exports
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

@@ -64,7 +64,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: monthly
-              image: riskprop:0.9.0
+              image: riskprop:0.10.0
               args: [monthly, --config, /var/lib/riskprop/config.yaml, --json-logs, --metrics, "0.0.0.0:9101"]
               env: [{name: GOTRACEBACK, value: crash}]
               ports: [{name: metrics, containerPort: 9101}]

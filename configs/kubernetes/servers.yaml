@@ -82,7 +82,7 @@ spec:
               labelSelector: {matchLabels: {app: riskprop-server}}
       containers:
         - name: server
-          image: riskprop:0.9.0
+          image: riskprop:0.10.0
           args: [server, --config, /etc/riskprop/$(NAME).conf]
           env:
             - name: NAME

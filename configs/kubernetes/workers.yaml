@@ -27,7 +27,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: worker
-          image: riskprop:0.9.0
+          image: riskprop:0.10.0
           args: [worker, --server, "tls://riskprop-workers:4333", --ca, /etc/riskprop/ca.pem, --credentials, /etc/riskprop/worker.nk, --json-logs]
           env: [{name: GOTRACEBACK, value: crash}]
           resources: {requests: {cpu: "4", memory: 1Gi}, limits: {cpu: "4"}} # all get equal shares of the jobs
@@ -54,7 +54,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: server
-          image: riskprop:0.9.0
+          image: riskprop:0.10.0
           args: [server, --config, /etc/riskprop/workers.conf, --json-logs]
           env: [{name: GOTRACEBACK, value: crash}]
           ports: [{name: jobs, containerPort: 4333}]
