@@ -119,9 +119,13 @@ func TestCommandsStateTheSessionsThreshold(t *testing.T) {
 		if call[1] == "doctor" {
 			threshold = "2025-03 on, any 2 "
 		}
+		fingerprint := want.Digest
+		if call[1] == "invite" {
+			fingerprint = want.Fingerprint
+		}
 		text := l.runAs(call[0], call[1:]...).Stdout
 		got := decoded[report](t, l.runAs(call[0], append(call[1:], "--json")...).Stdout)
-		if !reflect.DeepEqual(got, want) || !strings.Contains(text, want.Digest) ||
+		if !reflect.DeepEqual(got, want) || !strings.Contains(text, fingerprint) ||
 			!strings.Contains(text, threshold) || strings.Count(text, "any 3 members") > 1 {
 			t.Errorf("%s: %+v\n%s", call[1], got, text)
 		}
