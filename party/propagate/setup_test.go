@@ -79,11 +79,11 @@ type consortium struct {
 	ownKeyBits int // if not 0, sessions have version 4 and generate a key of this size
 }
 
-// log returns an empty log, which is replayed and audited when the test is over. With ownKeyBits
-// it is not, because replaying each key generation would triple the cost of these tests.
+// log returns an empty log. Unless ownKeyBits is set, it is replayed and audited when the test is
+// over.
 func (c *consortium) log(t tb) *partytest.Log {
 	if c.ownKeyBits > 0 {
-		return partytest.NewLog(c.roster)
+		return partytest.NewLog(c.roster) // no replay: it triples the cost, and the older version's run has one
 	}
 	return replaytest.NewLog(t, c.roster, c.keygen...)
 }
