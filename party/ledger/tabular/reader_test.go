@@ -284,24 +284,36 @@ func FuzzReader(f *testing.F) {
 	f.Add(edit("X", `a\\b`, "Y", "a\\,b\\\nc", "Z", `"\""`), true)
 	f.Add("sep=;\nt\n\"a\nb\";c\n9.000;\"\nTotal;1,5\"\n\xff", true)
 	f.Fuzz(func(t *testing.T, text string, noHeader bool) {
-		r, err := NewReader("t", strings.NewReader(text), Options{NoHeader: noHeader, Reopen: reopener(text)})
-		if err != nil {
-			return
-		}
-		r.Use(0)
-		line := 0
-		for err := r.Next(); err != io.EOF; err = r.Next() {
-			if err != nil {
-				continue
-			}
-			row := slices.Clone(r.Row)
-			_, _ = r.Number(0) // may read ahead
-			if len(row) != len(r.Header) || r.Line <= line || !slices.Equal(row, r.Row) || !utf8.ValidString(strings.Join(row, ",")) {
-				t.Fatalf("line %d after %d: %q", r.Line, line, r.Row)
-			}
-			line = r.Line
-		}
+		checkRows(t, text, noHeader, true)
+		checkRows(t, text, noHeader, false)
 	})
+}
+
+// checkRows reads text, using all fields or only the first, and checks the invariants of each row.
+// Only the fields in use must be valid UTF-8.
+func checkRows(t *testing.T, text string, noHeader, useAll bool) {
+	r, err := NewReader("t", strings.NewReader(text), Options{NoHeader: noHeader, Reopen: reopener(text)})
+	if err != nil {
+		return
+	}
+	used := len(r.Header)
+	if !useAll {
+		r.Use(0)
+		used = 1
+	}
+	line := 0
+	for err := r.Next(); err != io.EOF; err = r.Next() {
+		if err != nil {
+			continue
+		}
+		row := slices.Clone(r.Row)
+		_, _ = r.Number(0) // may read ahead
+		intact := len(row) == len(r.Header) && r.Line > line && slices.Equal(row, r.Row)
+		if !intact || !utf8.ValidString(strings.Join(row[:used], ",")) {
+			t.Fatalf("line %d after %d, with %d fields in use: %q", r.Line, line, used, r.Row)
+		}
+		line = r.Line
+	}
 }
 
 func TestLineWithAnotherDelimiter(t *testing.T) {
