@@ -51,19 +51,25 @@ func TestInitConfiguration(t *testing.T) {
 	}
 }
 
+// initParties changes to a new folder, and creates the template run.yaml, the members a, b and c,
+// and the operator op. It returns the paths of their public files.
+func initParties(t *testing.T) (public []string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	template := "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
+	clitest.Check(t, os.WriteFile("run.yaml", []byte(template), 0o600))
+	for name, role := range map[string]string{"a": "member", "b": "member", "c": "member", "op": "operator"} {
+		clitest.MustRun(t, "init", name, "--role", role)
+		public = append(public, name+"/"+name+".pub.yaml")
+	}
+	return public
+}
+
 // Outside a party's folder, join suggests adding -c. With -c, its output starts with a summary of
 // the main terms.
 func TestJoinWithoutConfig(t *testing.T) {
-	t.Chdir(t.TempDir())
-	template := "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
-	if err := os.WriteFile("run.yaml", []byte(template), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	invite := []string{"invite", "-c", "op", "--session=run.yaml", "--server=tls://127.0.0.1:4222"}
-	for name, role := range map[string]string{"a": "member", "b": "member", "c": "member", "op": "operator"} {
-		clitest.MustRun(t, "init", name, "--role", role)
-		invite = append(invite, name+"/"+name+".pub.yaml")
-	}
+	invite = append(invite, initParties(t)...)
 	fingerprint := regexp.MustCompile(`(?m)^[0-9a-f-]{39}$`).FindString(clitest.Run(t, invite...).Stdout)
 	join := []string{"join", "op/invitation.txt", "--fingerprint", fingerprint}
 	const remedy = "config.yaml: no such file or directory: add -c FOLDER, with the folder that riskprop init created\n"
@@ -79,14 +85,7 @@ func TestJoinWithoutConfig(t *testing.T) {
 // Each command prints only the fingerprint that its user needs next: the operator passes on the one
 // that join checks, and the parties then compare the full one.
 func TestOneFingerprintAtATime(t *testing.T) {
-	t.Chdir(t.TempDir())
-	template := "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
-	clitest.Check(t, os.WriteFile("run.yaml", []byte(template), 0o600))
-	var public []string
-	for name, role := range map[string]string{"a": "member", "b": "member", "c": "member", "op": "operator"} {
-		clitest.MustRun(t, "init", name, "--role", role)
-		public = append(public, name+"/"+name+".pub.yaml")
-	}
+	public := initParties(t)
 	fingerprint := regexp.MustCompile(`([0-9a-f]{4,8}-){7}[0-9a-f]{4,8}`)
 	printed := func(args ...string) []string {
 		got := clitest.Run(t, args...)
