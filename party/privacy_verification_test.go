@@ -117,7 +117,7 @@ func TestResponsesIncludeEveryDealersMask(t *testing.T) {
 		sent := r.responsesAfter(t, "commit", func(*party.Inbox) {})
 		for dealer := range r.threshold + 1 {
 			without := r.responsesAfter(t, "commit", func(in *party.Inbox) {
-				in.Private[dealer] = fill(0)(in.Private[dealer])
+				in.Private[dealer] = make([]byte, len(in.Private[dealer]))
 			})
 			for i := range sent {
 				if sent[i].Cmp(without[i]) == 0 {

@@ -7,6 +7,8 @@ import (
 	"math/big"
 	"testing"
 
+	"riskprop/crypto/modular"
+	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
 	"riskprop/party"
 	"riskprop/party/partytest"
@@ -76,17 +78,34 @@ func TestNonceNeedsTheShare(t *testing.T) {
 // A bank can have millions of ciphertexts, more than a test session can send. Every bit of a
 // ciphertext's number must enter its randomizer and its mask.
 func TestLargeNumbersHaveTheirOwnRandomness(t *testing.T) {
-	c := newConsortium(t, threeBanks(), 512)
+	key, _ := pailliertest.Deal(sample.Hash("key"), 512, 3, 1)
 	const bits = 31
 	drawn := make(map[string]bool)
 	withSecrets(t, func(s *party.Secrets) {
 		for bit := range bits {
 			number := 1<<bit - 1
 			drawn[sample.Bits(propagate.RandomizerStream(s, number), 128).String()] = true
-			drawn[propagate.MaskOf(s, c.keys[0].Key, number).String()] = true
+			drawn[propagate.MaskOf(s, key, number).String()] = true
 		}
 	})
 	if len(drawn) != 2*bits {
 		t.Errorf("got %d different values, want %d", len(drawn), 2*bits)
+	}
+}
+
+// TestRandomizer checks that the manifest selects the short or the full randomizer.
+func TestRandomizer(t *testing.T) {
+	key, _ := pailliertest.Deal(sample.Hash("key"), 512, 3, 1)
+	for _, full := range []bool{false, true} {
+		config := propagate.Config{Key: key}
+		config.Manifest.FullRandomizer = full
+		plain := config.Key.Embed([]*big.Int{big.NewInt(7), big.NewInt(8)})
+		stream := func(i int) io.Reader { return sample.Hash("test", []byte{byte(i)}) }
+		got := propagate.RerandomizeWith(config, stream, plain)
+		short, long := config.Key.RerandomizeEach(stream, plain), config.Key.RerandomizeFullEach(stream, plain)
+		want := map[bool]*modular.Vector{false: short, true: long}[full]
+		if !bytes.Equal(got.Append(nil), want.Append(nil)) || bytes.Equal(short.Append(nil), long.Append(nil)) {
+			t.Errorf("full: %t: wrong randomizer", full)
+		}
 	}
 }

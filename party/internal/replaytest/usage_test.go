@@ -14,9 +14,13 @@ import (
 // Protocol tests must create their logs with this package, or give a reason for not doing so.
 func TestScenariosAreReplayed(t *testing.T) {
 	unwatched := regexp.MustCompile(`partytest\.NewLog\(.*`)
-	files := append(must(filepath.Glob("../../*_test.go")), must(filepath.Glob("../../*/*_test.go"))...)
-	if len(files) == 0 {
-		t.Fatal("there are no tests")
+	var files []string
+	for _, folder := range []string{".", "*", "internal/blackbox", "*/internal/blackbox"} {
+		found := must(filepath.Glob(filepath.Join("../..", folder, "*_test.go")))
+		if len(found) == 0 {
+			t.Fatalf("there are no tests in party/%s", folder)
+		}
+		files = append(files, found...)
 	}
 	for _, file := range files {
 		if filepath.Base(filepath.Dir(file)) == "partytest" {
