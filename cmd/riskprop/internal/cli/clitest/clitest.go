@@ -1,5 +1,5 @@
-// Package clitest runs riskprop commands in tests, either in-process or from scripts, where each
-// invocation is a separate process.
+// Package clitest runs riskprop commands in tests, directly or from scripts, and in this process or
+// in separate ones.
 package clitest
 
 import (

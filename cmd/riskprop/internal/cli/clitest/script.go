@@ -24,6 +24,13 @@ import (
 // are enabled) and "race" (the race detector is on).
 func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env) error) {
 	t.Helper()
+	testscript.Run(t, withDefaults(t, scripts, setup))
+}
+
+// withDefaults returns scripts with the environment, commands and conditions that [Scripts]
+// describes.
+func withDefaults(t *testing.T, scripts testscript.Params, setup func(*testscript.Env) error) testscript.Params {
+	t.Helper()
 	example := copyExample(t)
 	scripts.RequireExplicitExec = true
 	if scripts.Condition == nil {
@@ -42,7 +49,7 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 		}
 		return setup(env)
 	}
-	testscript.Run(t, scripts)
+	return scripts
 }
 
 // WriteExample writes the accounts and transactions of each example bank to a folder in dir.
