@@ -57,6 +57,40 @@ func TestRoster(t *testing.T) {
 	}
 }
 
+// The view shows only the current attempt, so this test asks the fold for the first one's roster.
+func TestWhenARosterIsFixed(t *testing.T) {
+	const open = "open"
+	for story, want := range map[string]string{
+		"abc starting -d":                           "without d",
+		"abc starting -d, a abort":                  "without d",
+		"abc starting -d, abc starting, d starting": "without d",
+		"abc starting -d, abc starting -d old":      "without d",
+		"abcd starting, abc starting -d":            "without ",
+		"abcd head":                                 "without ",
+
+		// An attempt that was aborted gets no roster, even if the last proposal was on its way.
+		"d abort, abc starting -d":               open,
+		"ab starting -d, a abort, c starting -d": open,
+		"ab starting -d, d abort, c starting -d": open,
+		"abc head, a abort 1, d head":            open,
+		"d abort try2, abc starting -d":          "without d",
+		"d abort unsigned, abc starting -d":      "without d",
+		"x abort, abc starting -d":               "without d",
+
+		// A proposal that omits every member needs nobody's agreement, so only its own check stops it.
+		"a starting -abcd":     open,
+		"a starting -abcd old": open,
+	} {
+		got := open
+		if absent, fixed := foldWithAbsence(story).Absent("run"); fixed {
+			got = "without " + strings.Join(absent.Names(absenceTerms().Members), "")
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", story, got, want)
+		}
+	}
+}
+
 func beat(fold *month.Fold, bank string, at int64) {
 	event := absenceTerms().Event(schema.MonthAlive, "run", at)
 	fold.Apply(month.Record{From: bank, Event: &event})
