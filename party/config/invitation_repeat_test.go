@@ -139,6 +139,27 @@ func TestRepeatWithANewIdentity(t *testing.T) {
 	}
 }
 
+// Any month of the invitation can be repeated, however old it is, and the banks are warned of it.
+func TestRepeatOfAnOldMonth(t *testing.T) {
+	for from, oldest := range map[string]string{"2001-05": "2001-05", "": distantPast} {
+		first := firstEdition(t)
+		first.From = from
+		v := buildInvitation(t, first)
+		if _, err := v.repeat(Amendment{Repeat: monthBefore(oldest)}, repeatDay); err == nil {
+			t.Errorf("from %q: the month before %s is accepted", from, oldest)
+		}
+		for _, month := range []string{oldest, "2019-12"} {
+			repeated := withRepeat(t, v, Amendment{Repeat: month})
+			if got := termsOf(t, repeated, month); got.Session.ID != "run-"+month+"-2" || got.MaxRuns != 2 {
+				t.Errorf("from %q: %s runs as %s, with max_runs %d", from, month, got.Session.ID, got.MaxRuns)
+			}
+			if told := repeatWarnings(t, v, repeated); told != "repeat in "+month {
+				t.Errorf("from %q: after a repeat of %s, alice is told %q", from, month, told)
+			}
+		}
+	}
+}
+
 func TestRepeatRefused(t *testing.T) {
 	first := firstEdition(t)
 	first.From = "2030-02"
