@@ -68,7 +68,7 @@ func TestRandomizersAreSecretAndFresh(t *testing.T) {
 
 // The parts of a long message are computed separately, and must not start their streams afresh.
 func TestLongMessagesRepeatNoRandomness(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	const keyBits = 256 // one alert value in each ciphertext
 	perPart, extra := schema.PerPart(keyBits/8), 20
 	r := recordSession(t, recordedSetting{version: newestVersion(), banks: 3, alerts: true,

@@ -174,10 +174,13 @@ var recordings = make(map[recordedSetting]*recording)
 // forEachRecording runs test on sessions of three banks in every version, with and without alerts
 // where the version has them. Further sessions in the oldest and the newest version have the other
 // method, larger thresholds, and a bank that is not among the first 2t+1. With slow tests, every
-// version with alerts has these sessions.
+// version with alerts has these sessions. A sample has only the newest version.
 func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 	long.NoRace(t)
 	for version := uint8(schema.ManifestVersion); version <= newestVersion(); version++ {
+		if long.Sampled() && version != newestVersion() {
+			continue
+		}
 		settings := []recordedSetting{{banks: 3}}
 		hasAlerts := schema.VersionFeatures(version).OwnKey
 		if hasAlerts {

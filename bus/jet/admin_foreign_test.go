@@ -9,11 +9,13 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/party/partytest/long"
 )
 
 // Administering a log does not modify another application's stream, even if it is named like one of
 // the log's streams.
 func TestForeignStreamsAreLeftAlone(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	source := &jetstream.StreamSource{Name: "ORDERS"}
 	for name, c := range map[string]struct {

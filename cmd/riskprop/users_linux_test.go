@@ -210,7 +210,7 @@ func (h *host) advice(pattern, text string) string {
 const rootWarning = "belongs to the user"
 
 func TestRootIsWarnedBeforeItWrites(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	h := newBankHost(t)
 	const join = `join op/invitation.txt --fingerprint "$(cat fingerprint)" -c `
@@ -248,7 +248,7 @@ func TestRootIsWarnedBeforeItWrites(t *testing.T) {
 
 // TestRootsFilesAreRepaired follows the advice of the warning, and that of doctor.
 func TestRootsFilesAreRepaired(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	for adviser, uid := range map[string]uint32{"warning": 0, "root's doctor": 0, "service's doctor": serviceUser} {
 		for _, staff := range []bool{false, true} {
@@ -296,7 +296,7 @@ func TestRootsFilesAreRepaired(t *testing.T) {
 }
 
 func TestRootIsToldToUseRunuser(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	h := newBankHost(t)
 	_, err := exec.LookPath("runuser")

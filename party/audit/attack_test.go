@@ -210,6 +210,7 @@ func TestInvalidSecondFile(t *testing.T) {
 
 // A propagation fails verification if its key generation is replaced by another with the same ID.
 func TestOtherKeyGeneration(t *testing.T) {
+	long.Gate(t)
 	s := finishedFixture(t)
 	good := s.export(filepath.Join(t.TempDir(), "good.rplog"), "audrey")
 	other := newFixture(t)

@@ -13,6 +13,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
@@ -84,6 +85,7 @@ func (s *fixture) playOwnKeyUntil(version uint8, size int, stop string) (as, gra
 // A bank that lies in the key generation can learn the key, and no other reader notices. A replay
 // of its side finds its first false message, with its identity or with its grant.
 func TestReplayExposesFalseKeyGeneration(t *testing.T) {
+	long.Gate(t)
 	t.Run("version 3", func(t *testing.T) { testReplayExposesFalseKeyGeneration(t, schema.ManifestVersion3) })
 	t.Run("version 4", func(t *testing.T) { testReplayExposesFalseKeyGeneration(t, schema.ManifestVersion4) })
 }
@@ -124,6 +126,7 @@ func testReplayExposesFalseKeyGeneration(t *testing.T, version uint8) {
 // without a result that blames nobody. Replaying the cheat's side exposes it, and an honest side is
 // clean.
 func TestKeyVerification(t *testing.T) {
+	long.Gate(t)
 	flip := func(data []byte) []byte { data[len(data)-1] ^= 1; return data }
 	invalid := func(data []byte) []byte { return fillBytes(data, 0xff) }
 	for _, c := range []struct {

@@ -8,12 +8,14 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
 // Replaying a bank's side exposes cheating that, according to party/SECURITY.md, the other banks
 // cannot detect.
 func TestCheats(t *testing.T) {
+	long.Gate(t)
 	one := func(data []byte) []byte { // sets the first element to 1, which is invertible for any modulus
 		clear(data[:min(len(data), 64)])
 		data[min(len(data), 64)-1] = 1

@@ -48,7 +48,7 @@ func TestWithdrawalPassesAudit(t *testing.T) {
 // the round before it has withheld parts, the replay ends there. The attempt must pass the audit.
 // None of its rounds may be taken for the first with scores, which would use up the month's run.
 func TestWithdrawalSendsNoScores(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	s := newFixture(t)
 	terms := s.Terms(s.Invite(""), "2026-01")
 	s.BeginAttempt(terms, 1)

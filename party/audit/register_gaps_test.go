@@ -160,7 +160,7 @@ func TestRepeatWithoutItsEarlierRun(t *testing.T) {
 // Only the log itself, or heads saved from its final state, can prove that a permitted second run
 // did not happen.
 func TestUnusedRunsAreUnknown(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	c, saved := newRegisterFixture(t, "abc"), t.TempDir()
 	c.changeTemplate(withLine("max_runs: 2\n")...)
 	c.adoptTerms()

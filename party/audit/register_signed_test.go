@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party/audit/internal/register"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -53,6 +54,7 @@ func (c *monthFixture) expectTerms(want string, registers ...*Register) {
 
 // Each test case is a space-separated list of steps, run with members a to d and threshold 1.
 func TestRegisterUsesSignedTerms(t *testing.T) {
+	long.Gate(t)
 	checked := inState(schema.MonthChecked)
 	steps := map[string]func(*monthFixture){
 		"share":       func(c *monthFixture) { c.changeTemplate("0.5", "0.9") },

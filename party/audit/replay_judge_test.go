@@ -127,7 +127,7 @@ func TestHeadOfAnotherProtocol(t *testing.T) {
 // If half of the members sign that a voting round's messages are inconsistent, and the replay finds
 // no inconsistency, the log is missing the records that they read. See PROTOCOL.md, section 1.10.
 func TestUnconfirmedUnfitAborts(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	unfit := &party.RoundError{Err: errors.New("the shares are inconsistent")}
 	a := newAttempt(t, nil)
 

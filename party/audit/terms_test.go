@@ -234,7 +234,7 @@ func (c *monthFixture) forge(from string, change func(*evidence.File)) string {
 // A month that legitimately ran without one bank passes the audit, despite a later edition and
 // conflicting records from one member and the absent bank.
 func TestSubsetPassesAudit(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	c := newMonthFixture(t, "abcd", startBy+ceilings)
 	c.propose("a", "c", oneSecondEarly)
 	c.propose("ac", "d")

@@ -350,8 +350,11 @@ func TestEveryCheckStopsItsCheat(t *testing.T) {
 			x.add(x.accomplice, "challenge", 0, num(1), x.n-1)
 		}, "check", errDegree},
 	}
-	for _, c := range cases {
+	for i, c := range cases {
 		for members := 3; members <= 5; members++ {
+			if long.Sampled() && members != 3+i%3 {
+				continue
+			}
 			t.Run(fmt.Sprintf("%s among %d", c.name, members), func(t *testing.T) {
 				t.Parallel()
 				x := newPlot(t, members)

@@ -83,6 +83,7 @@ func (b *banks) runHonest(t *testing.T) map[string]attempt {
 // A restart costs an attempt if and only if it comes between the secrets and the key. Running the
 // finished session again writes nothing, also without the state folder.
 func TestRestartCostsAnAttemptOnlyDuringTheKeyGeneration(t *testing.T) {
+	long.Gate(t)
 	for _, c := range []struct {
 		round   string
 		before  func(schema.Slot) bool
@@ -95,9 +96,6 @@ func TestRestartCostsAnAttemptOnlyDuringTheKeyGeneration(t *testing.T) {
 		{"prove", isHead, "run-try2"},
 		{firstScores, isAny, "run"},
 	} {
-		if long.Sampled() && (c.round == "match" || c.round == "challenge") {
-			continue
-		}
 		t.Run(c.round, func(t *testing.T) {
 			b := newBanks(t)
 			b.write(t, "run.yaml", testAlerts)
@@ -115,6 +113,7 @@ func TestRestartCostsAnAttemptOnlyDuringTheKeyGeneration(t *testing.T) {
 }
 
 func TestLongestIDHasAnotherAttempt(t *testing.T) {
+	long.Gate(t)
 	id := strings.Repeat("x", schema.MaxSession)
 	b := newBanks(t)
 	b.write(t, "run.yaml", strings.Replace(testAlerts, "session: run", "session: "+id, 1))
@@ -123,6 +122,7 @@ func TestLongestIDHasAnotherAttempt(t *testing.T) {
 }
 
 func TestForgetDeletesTheFilesOfAllAttempts(t *testing.T) {
+	long.Gate(t)
 	b := newBanks(t)
 	b.write(t, "run.yaml", strings.Replace(testAlerts, "covers: Q4", "covers: 2025-01", 1))
 	b.stopIn(t, "run.yaml", "match")
@@ -147,6 +147,7 @@ func TestForgetDeletesTheFilesOfAllAttempts(t *testing.T) {
 // Whatever a restored bank's watermark says, and wherever the log of a finished session is cut in
 // the key generation, the bank writes nothing there but its withdrawal.
 func TestRestoredPartyOnlyWithdraws(t *testing.T) {
+	long.Gate(t)
 	b := newBanks(t)
 	const watermark = "alice-propagate-run.watermark"
 	var rounds []int // from match to prove
@@ -191,6 +192,7 @@ func TestRestoredPartyOnlyWithdraws(t *testing.T) {
 
 // A party that was stopped between its head and its withheld coin does not reveal the coin.
 func TestRestartedPartyKeepsItsWithheldParts(t *testing.T) {
+	long.Gate(t)
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
 	isCoin := func(slot schema.Slot) bool { return slot.To == schema.All && !isHead(slot) }
@@ -207,6 +209,7 @@ func TestRestartedPartyKeepsItsWithheldParts(t *testing.T) {
 // A head of the killed process that arrives late takes the withdrawal's slot. The party then
 // withdraws in the next round.
 func TestWithdrawalAfterALateHead(t *testing.T) {
+	long.Gate(t)
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
 	round := b.stopAt(t, "run.yaml", "accept", isAny) - 1
@@ -292,6 +295,7 @@ func (b *banks) machineOf(t *testing.T, r *run) *party.Machine {
 
 // Without max_runs, nothing else keeps a cheat from getting the banks' scores under a second key.
 func TestWithdrawalLeadsToNoSecondRun(t *testing.T) {
+	long.Gate(t)
 	wantEnd := func(t *testing.T, b *banks, verdict party.Verdict) {
 		t.Helper()
 		before := len(b.store.Records())
@@ -348,6 +352,7 @@ func TestLateWithdrawalHasNoSuccessor(t *testing.T) {
 // A second copy with the same state folder waits for the first, and so costs no attempt. It can be
 // interrupted meanwhile.
 func TestSecondCopyWaits(t *testing.T) {
+	long.Gate(t)
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
 	// start starts a copy of alice, and returns once that waits.

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop"
 )
@@ -38,6 +39,7 @@ func withOtherIDs(p *riskprop.Payment) { p.From += "y" }
 
 // Local and Party reach the same verdict on the same books.
 func TestBooksThatDoNotFit(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	for i, c := range []struct {
@@ -91,6 +93,7 @@ func (s *players) wantAudit(session string, edit func(*riskprop.Payment)) {
 }
 
 func TestBothBanksAllowDifferentAmounts(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	allow := func(peers map[string][]string) func(*riskprop.Party) {

@@ -21,6 +21,7 @@ import (
 )
 
 func TestRunsLeaveTheConnectionAsItWas(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	onError := func(_ *nats.Conn, _ *nats.Subscription, err error) { t.Error(err) }
 	s := startPlayers(t, nats.ErrorHandler(onError), nats.NoEcho(), nats.CustomInboxPrefix("app.replies"))
@@ -40,6 +41,7 @@ func TestRunsLeaveTheConnectionAsItWas(t *testing.T) {
 }
 
 func TestDefaultConnectionSurvivesAServerRestart(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	var restart sync.WaitGroup
@@ -54,6 +56,7 @@ func TestDefaultConnectionSurvivesAServerRestart(t *testing.T) {
 }
 
 func TestRunBuffersNothingDuringAnOutage(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	nc := s.conns["alice"]
@@ -117,6 +120,7 @@ func (l *delayedLink) release() {
 // A write from the reconnect buffer can arrive while a later Run repeats the same round. Round 0
 // uses fresh randomness, so its late record differs from the repeated one.
 func TestLateWriteDoesNotDisturbTheNextRun(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	for _, round := range []int{0, 2} {
@@ -148,6 +152,7 @@ func TestLateWriteDoesNotDisturbTheNextRun(t *testing.T) {
 }
 
 func TestRunResumesOnANewConnection(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	if _, err := s.try("run", inRound(3, s.conns["alice"].Close)); !errors.Is(err, nats.ErrConnectionClosed) {
@@ -176,6 +181,7 @@ func (s *players) connectTo(site *servertest.Site, name string, options ...nats.
 func separateAccounts(p *riskprop.Party) { p.Config.SharedAccount = false }
 
 func TestDeniedSubjectEndsTheRunAndReachesTheHandler(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newPlayers(t)
 	site := servertest.New(t, 1, false, playerNames...)

@@ -20,6 +20,7 @@ import (
 )
 
 func TestSettingTheSessionIDStartsANewRun(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	monday := s.run("template", func(p *riskprop.Party) { p.Session.ID = "monday" })
@@ -38,6 +39,7 @@ func TestSettingTheSessionIDStartsANewRun(t *testing.T) {
 
 // A deadline or grace that a program sets is not signed, so it may differ between parties.
 func TestChangedTimeoutsAreNotSigned(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	startPlayers(t).run("run", func(p *riskprop.Party) {
 		p.Session.Grace = time.Duration(len(p.Config.Name)) * time.Hour
@@ -112,6 +114,7 @@ func TestQuestionableFieldsCauseWarnings(t *testing.T) {
 }
 
 func TestBanksDoNotOverwriteEachOthersResults(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	// The shared folder is detected after the session the first time, and before it the second

@@ -220,6 +220,7 @@ func TestLoadedLedgersKeepTheirEdges(t *testing.T) {
 }
 
 func TestPartiesWarnOfAnEmptyResult(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := startPlayers(t)
 	for session, c := range map[string]struct {

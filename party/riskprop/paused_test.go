@@ -9,6 +9,7 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 )
 
@@ -24,6 +25,7 @@ func (d hookedData) Read(rules ledger.Rules, bank string, banks []string) (*ledg
 }
 
 func TestCancellationPausesAtAnyStage(t *testing.T) {
+	long.Gate(t)
 	s := startPlayers(t)
 	atRead := func(p *riskprop.Party, n int, cancel func()) {
 		p.Data = hookedData{p.Data, func() {

@@ -16,6 +16,7 @@ import (
 	"riskprop/bus/natsserver"
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -113,6 +114,7 @@ func TestUnverifiedSessionIsRefusedAfterOthersHaveSent(t *testing.T) {
 
 // A bank that has used up its run finishes the session, since another run would disclose more.
 func TestUnverifiedSessionFinishesOnceItCounts(t *testing.T) {
+	long.Gate(t)
 	for name, reach := range map[string]func(*testing.T, *banks){
 		"run recorded": func(t *testing.T, b *banks) { b.recordRuns(t) },
 		"parts sent": func(t *testing.T, b *banks) {
@@ -207,6 +209,7 @@ func TestAbortedUnverifiedSessionGivesItsVerdict(t *testing.T) {
 // A program that leaves Parameters.Version unset finishes and rereads the session that it began
 // when the default was version 3.
 func TestDefaultParametersReopenVersion3(t *testing.T) {
+	long.Gate(t)
 	b := newBanks(t)
 	b.write(t, "run.yaml", earlierSession(3))
 	server, err := natsserver.Start(natsserver.Config{Name: "test", StoreDir: b.path("store")})

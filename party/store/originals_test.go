@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"riskprop/bus/disk"
+	"riskprop/party/partytest/long"
 )
 
 const (
@@ -103,6 +104,7 @@ func TestStaleOriginalsAreIgnored(t *testing.T) {
 }
 
 func TestDamagedOriginalsAreNeverUsed(t *testing.T) {
+	long.Gate(t)
 	newBank(t, nil)
 	written := strings.Repeat(writtenScores, 4000) // several blocks
 	must(t, disk.Output{Dir: runDir}.Write(resultFiles(Tables{}, written, writtenRun, writtenCases)...))

@@ -11,6 +11,7 @@ import (
 	"riskprop/crypto/seal"
 	"riskprop/party"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -73,9 +74,13 @@ func newSeededSession(t *testing.T, version uint8, ledgers []*ledger.Ledger,
 	return s
 }
 
-// forEachOwnKeyVersion runs test for each version whose sessions generate their own key.
+// forEachOwnKeyVersion runs test for each version whose sessions generate their own key. A
+// sample has only the newest version.
 func forEachOwnKeyVersion(t *testing.T, test func(t *testing.T, version uint8)) {
 	for version := uint8(schema.ManifestVersion3); schema.VersionFeatures(version).OwnKey; version++ {
+		if long.Sampled() && schema.VersionFeatures(version+1).OwnKey {
+			continue
+		}
 		t.Run(fmt.Sprint("version ", version), func(t *testing.T) { test(t, version) })
 	}
 }

@@ -12,6 +12,7 @@ import (
 // The command for seeing hidden details works as printed in every form of output, and so does the
 // remedy that it shows for an earlier month.
 func TestPrintedCommandHasConfig(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRepeatOfAForgottenMonth(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	name := monthsAgo(2)
 	log := "RISK-" + name

@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 	"riskprop/party/store"
 )
 
@@ -67,6 +68,7 @@ func TestJoinRefusesForeignKeys(t *testing.T) {
 }
 
 func TestJoinAfterLosses(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t)
 	identity := []string{"bob/identity.yaml", "bob/bob.pub.yaml"}

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/audit"
+	"riskprop/party/partytest/long"
 )
 
 const expiringTemplate = leagueTemplate + "max_runs: 1\nstart_by: 10d after MONTH\ndeadline: 20d after MONTH\n"
@@ -50,6 +51,7 @@ func (l *league) wantSingleRuns(months int) {
 
 // Every command gives the same advice for a month that never ran, and it leaves the register clean.
 func TestStartWithPastMonths(t *testing.T) {
+	long.Gate(t)
 	for name, log := range map[string]string{"one log": "RISK", "monthly logs": "RISK-MONTH"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -91,6 +93,7 @@ func TestStartWithPastMonths(t *testing.T) {
 
 // The warning of invite --repeat undoes a needless repeat, and a later month's repeat survives.
 func TestNeedlessRepeat(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	first, second := monthsAgo(3), monthsAgo(2)
 	l := newLeagueWith(t, founders(), expiringTemplate, "--from", first)
@@ -115,6 +118,7 @@ func TestNeedlessRepeat(t *testing.T) {
 
 // An attempt that sent no scores is no run. Once the month has run, only a repeat helps.
 func TestDeadlineAfterAnAttempt(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	month := monthsAgo(2)
 	l := newLeagueWith(t, founders(), leagueTemplate+"max_runs: 1\n", "--from", month)

@@ -12,7 +12,7 @@ import (
 
 // An export column is renamed in March, after February's alarms were accepted.
 func TestExportLayoutChange(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.export("2025-01", 28, "alice")

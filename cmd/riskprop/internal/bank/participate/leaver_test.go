@@ -14,7 +14,7 @@ import (
 // Dora is about to replace charlie. While charlie's final month is open, bob loses his identity
 // file.
 func TestLeaverFinishesWithABankThatHasNewKeys(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	last := dates.LastMonth(time.Now())

@@ -272,7 +272,7 @@ func TestMonthlyAlarm(t *testing.T) {
 
 // A bank without reports gets a model from another bank's experience file.
 func TestMonthlyUsesExperience(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Setenv("HOME", t.TempDir())
 	l := newLeague(t)
 	const accounts = "alice/data/2025-03/alice/accounts.csv"

@@ -35,7 +35,7 @@ func (l *league) exportNumbers(month, prefix string) {
 
 // The timer's report stays the same whatever happens to last month's tables.
 func TestSpreadsheetChangesNoReport(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	stop := l.serve()
@@ -135,7 +135,7 @@ func TestSpreadsheetChangesNoReport(t *testing.T) {
 }
 
 func TestMangledLabels(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		prefix string

@@ -48,7 +48,7 @@ func (c *invocation) succeeds() string {
 // TestPartyAfterARestart restarts a party during the key generation, and then uses each command
 // that takes the session or its results. Each step builds on those before it.
 func TestPartyAfterARestart(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	const name, first, second = "2025-01", "run-2025-01", "run-2025-01-try2"
 	l := newLeague(t)

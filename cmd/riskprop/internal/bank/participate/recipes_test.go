@@ -60,7 +60,7 @@ func workbook(t *testing.T, rows [][]string, sheets ...string) string {
 
 // No recipe prints an account, an amount or a person's text, whichever input contains it.
 func TestUnattendedOutputHasNoCustomerData(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	monthly := recipeFlags(t, "monthly", map[string]string{
 		"configs/systemd/riskprop-monthly.service": `ExecStart=\S+ monthly(.*)`,

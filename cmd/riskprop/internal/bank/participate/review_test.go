@@ -98,7 +98,7 @@ func (l *league) cheat(name, id string, withdraws bool) int {
 // A member that sends false values, or keeps withdrawing once it has seen the challenge, gets no
 // further attempt until a person at each bank has reviewed the abandoned ones.
 func TestAbandonedKeysNeedReview(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()
@@ -153,7 +153,6 @@ func TestAbandonedKeysNeedReview(t *testing.T) {
 	})
 
 	l.step("withdrawals", func(t *testing.T, l *league) {
-		long.Test(t)
 		const name = "2025-02"
 		calls := begin(l, name)
 		var rounds []int

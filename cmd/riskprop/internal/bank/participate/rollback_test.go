@@ -95,7 +95,7 @@ func (l *league) serveRecords(records []bus.Record) {
 // reveal the key. A cheat can stall the key generation until the nightly backup, so that must hold
 // for a backup from any time.
 func TestRestoredBankAnswersNoSecondChallenge(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	const name, session = "2025-01", "run-2025-01"
 	l := newLeague(t)
@@ -153,7 +153,7 @@ func TestRestoredBankAnswersNoSecondChallenge(t *testing.T) {
 // A bank that loses its folder during the key generation, or is merely restarted, costs the month
 // one attempt. After the key generation it resumes.
 func TestLostFolderCostsOneAttempt(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()

@@ -218,6 +218,7 @@ func TestForgedAndMismatchedReadyNotes(t *testing.T) {
 
 // A departing bank can still accept new invitations, and its departure raises no alarm.
 func TestLeavingBank(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t)
 	clitest.MustRun(t, "init", "dora", "--dir", l.path("dora"))

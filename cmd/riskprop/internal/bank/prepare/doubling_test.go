@@ -46,7 +46,7 @@ func (f table) text(month string) string {
 }
 
 func TestAlarmAboutTwoFilesWithTheSamePayments(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	first := func(n int) func(int) bool { return func(i int) bool { return i < n } }
 	const columns = "transactions: {id: id, source: from, source_bank: fb, destination: to, destination_bank: tb, " +
 		"amount: amount, time: date, kind: kind}"

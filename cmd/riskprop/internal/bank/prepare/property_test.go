@@ -103,6 +103,7 @@ func column(t *testing.T, path, name string) (values []string) {
 
 // Whatever prepare accepts, plain reads whole, with the method that prepare suggests.
 func TestPlainAcceptsPreparedFolders(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	trials, accepted := long.Count(200), 0
 	for seed := range uint64(trials) {

@@ -14,6 +14,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 )
 
 // joinLine returns the command line with which party joins the operator's latest invitation.
@@ -89,6 +90,7 @@ func newJoinedWorkspace(t *testing.T, flags string) workspace {
 }
 
 func TestJoinNeedsAccept(t *testing.T) {
+	long.Gate(t)
 	const shared = "--shared-account --allow-non-tls"
 	for name, c := range map[string]struct {
 		first    string            // flags of the accepted edition

@@ -60,6 +60,7 @@ func TestLateHeads(t *testing.T) {
 // bob leaves a voting round without a head, so the others' votes do not list him. He writes that
 // head once they have finished.
 func TestHeadAfterLeaving(t *testing.T) {
+	long.Gate(t)
 	abort := schema.Head{Protocol: schema.Protocol7, Abort: &schema.Abort{Reason: "x"}}
 	foreign := schema.Head{Protocol: schema.Protocol6, Kind: schema.Vote}
 	for name, c := range map[string]struct {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/long"
 )
 
 var chainTable = regexp.MustCompile(`(?s)Risk follows the money.*?\n\n`)
@@ -32,6 +33,7 @@ func TestChainInReadme(t *testing.T) {
 }
 
 func TestChainFollowsParameters(t *testing.T) {
+	long.Gate(t)
 	clitest.ChdirTemp(t)
 	clitest.Run(t, "gen", "--out=data", "--accounts=30", "--transactions=60", "--periods=1")
 	for flags, want := range map[string]string{

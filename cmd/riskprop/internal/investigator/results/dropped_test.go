@@ -12,6 +12,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/analysis"
+	"riskprop/party/partytest/long"
 )
 
 // Bob's only case suggests asking about these two accounts, among others.
@@ -88,6 +89,7 @@ func wantDropped(t *testing.T, command string, ids ...string) {
 }
 
 func TestRequestAfterRebuild(t *testing.T) {
+	long.Gate(t)
 	dropPayer := func(cases string) string { return drop(cases, payer) }
 	for name, edit := range map[string]func(string) string{
 		"false":       dropPayer,

@@ -36,6 +36,7 @@ var badSeeds = flag.Int("bad-seeds", long.Count(6), "number of seeds for TestBad
 // else. The finished month can still be audited and exported, the next one can run, and the log can
 // be backed up, restored and deleted.
 func TestBadRecords(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for seed := range uint64(*badSeeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -201,6 +201,7 @@ func TestForgetWarnsOfExceptions(t *testing.T) {
 // The auditor may save the heads of a month that is still open. Once the log is retired, the
 // month's state is reported as unknown, since later records could be missing.
 func TestAuditorSavesAnOpenMonth(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	got := p.run("forget", "--config=audrey.yaml", "--json", "--yes", "--before", dates.AddMonths(p.month, 1))

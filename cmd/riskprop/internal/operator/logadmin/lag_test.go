@@ -15,6 +15,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/audit"
 	"riskprop/party/client"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -50,6 +51,7 @@ func detach(s *testbed.Site, member string, streams ...string) {
 // stream, unless --ignore-lag names the sender. Other sessions are unaffected, and unsigned heads
 // are ignored.
 func TestLaggingCommonStream(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
 	for name := range s.IDs {

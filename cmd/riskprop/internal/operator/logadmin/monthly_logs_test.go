@@ -135,6 +135,7 @@ func (p *monthlyLogs) retire(log string) {
 }
 
 func TestWatchMaintainsMonthlyLogs(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	p.announceDone("alice")
@@ -177,6 +178,7 @@ func TestWatchMaintainsMonthlyLogs(t *testing.T) {
 
 // "log watch --quota" does not undo a later increase, even if its first passes fail.
 func TestWatchKeepsARaisedQuota(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	operator, _ := p.loadParty("oscar")
@@ -286,6 +288,7 @@ func TestWatchOfEmptyServersWarnsOnce(t *testing.T) {
 }
 
 func TestDoctorChecksMonthlyLogs(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	last := "RISK-" + dates.AddMonths(p.month, 1)
@@ -352,6 +355,7 @@ func TestStatusOfManyLogs(t *testing.T) {
 // A month that is added before one that has run gets no log automatically, since a lost log looks
 // the same.
 func TestCreateTheLogOfAnAddedMonth(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	p.announceDone("alice", "bob", "charlie")

@@ -82,6 +82,7 @@ func TestBackupWithoutCommonStream(t *testing.T) {
 // The common stream is backed up first, so a backup may contain rounds that appear only in the
 // members' streams.
 func TestRestoreOfLaggingHeads(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
 	s.Configure("oscar")

@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 )
 
 func forgetAll() string { return "forget --yes --before " + dates.Month(time.Now()) }
@@ -23,6 +24,7 @@ func withAndWithoutInvitation(t *testing.T, test func(t *testing.T, invited bool
 }
 
 func TestTwoConsortiaSideBySide(t *testing.T) {
+	long.Gate(t)
 	withAndWithoutInvitation(t, func(t *testing.T, invited bool) {
 		for name, c := range map[string]struct {
 			banks, shared   string // of the second consortium
@@ -102,6 +104,7 @@ func (c *tenant) wantAllRefused() {
 
 // Test and production may have the same identities, and differ only in their invitations.
 func TestAnotherInvitationIsAnotherOwner(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	a := newAccount(t)
 	first := a.newTenant(true, "a b c", nil)
@@ -118,6 +121,7 @@ func TestAnotherInvitationIsAnotherOwner(t *testing.T) {
 }
 
 func TestOwnershipSurvives(t *testing.T) {
+	long.Gate(t)
 	withAndWithoutInvitation(t, func(t *testing.T, invited bool) {
 		a := newAccount(t)
 		first, second := a.newTenant(invited, "a b c", nil), a.newTenant(invited, "a b c", nil)
@@ -166,6 +170,7 @@ func TestOwnershipSurvives(t *testing.T) {
 // With release 0.5.0, two consortia could share a log, and even a session ID. Such a log must not
 // be deleted.
 func TestLogOfTwoOwnersIsKept(t *testing.T) {
+	long.Gate(t)
 	withAndWithoutInvitation(t, func(t *testing.T, invited bool) {
 		for banks, session := range map[string]string{"a b c": "run-try2", "w x y z": "run"} {
 			a := newAccount(t)
@@ -199,6 +204,7 @@ func TestLogOfTwoOwnersIsKept(t *testing.T) {
 // Restoring another consortium's backup is refused. Otherwise the restoring operator would own the
 // log, and could delete it and its backups.
 func TestBackupOfAnotherOwner(t *testing.T) {
+	long.Gate(t)
 	withAndWithoutInvitation(t, func(t *testing.T, invited bool) {
 		for _, marked := range []bool{true, false} {
 			a := newAccount(t)
@@ -243,6 +249,7 @@ func TestRenamingTheDefaultLog(t *testing.T) {
 }
 
 func TestConsentIsRequiredAfterAllBanksAreReplaced(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	a := newAccount(t)
 	c := a.newTenant(true, "a b c", nil)

@@ -9,6 +9,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -16,6 +17,7 @@ import (
 // A part that no other member has read is missing. That causes a warning, unless an earlier backup
 // holds the part.
 func TestMissingPartWithoutReceipt(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newSite(t).start()
 	s.Configure("oscar")

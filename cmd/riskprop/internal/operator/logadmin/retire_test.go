@@ -20,6 +20,7 @@ import (
 
 // "log retire" deletes a log only if its heads are saved, or with --force.
 func TestRetireKeepsALogWithUnsavedHeads(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	p.announceDone("alice")
