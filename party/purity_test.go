@@ -105,7 +105,7 @@ func listPackages(t *testing.T) packageList {
 		fields := strings.Split(strings.TrimSpace(line), "|")
 		l.exports[fields[0]] = fields[1]
 		folder, ours := strings.CutPrefix(fields[0], "riskprop/")
-		if !ours {
+		if onlyTests := fields[3] == ""; !ours || onlyTests {
 			continue
 		}
 		for _, name := range strings.Split(fields[3], ",") {

@@ -12,6 +12,7 @@ import (
 	"riskprop/crypto/sample"
 	"riskprop/party"
 	"riskprop/party/partytest"
+	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
