@@ -2,11 +2,13 @@ package clitest
 
 import (
 	"context"
+	"io"
 	"math"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -65,9 +67,8 @@ func Call(ts *testscript.TestScript, _ bool, args []string) {
 	previous, err := os.Getwd()
 	ts.Check(err)
 	ts.Check(os.Chdir(ts.MkAbs(".")))
-	got := cli.Run(context.Background(), args[1:], ts.Stdout(), ts.Stderr())
+	var stderr strings.Builder
+	got := cli.Run(context.Background(), args[1:], ts.Stdout(), io.MultiWriter(ts.Stderr(), &stderr))
 	ts.Check(os.Chdir(previous))
-	if got != want {
-		ts.Fatalf("status %d, want %d", got, want)
-	}
+	ts.Check(checkStatus(got, stderr.String(), want))
 }

@@ -143,6 +143,11 @@ func Exited(err error, stderr string, want int) error {
 		}
 		got = exit.ExitCode()
 	}
+	return checkStatus(got, stderr, want)
+}
+
+// checkStatus checks that got equals want, and that stderr has no stack trace.
+func checkStatus(got int, stderr string, want int) error {
 	if stackTrace.MatchString(stderr) {
 		return fmt.Errorf("a crash, want status %d", want)
 	}
