@@ -388,7 +388,7 @@ func TestTwoViewsOfMasks(t *testing.T) {
 			if err := errors.Join(errs...); err != nil {
 				t.Fatalf("split %v: %v", split, err)
 			}
-			read := h.read(opening{views[0].log, views[0].honest[0].Machine, 1, 3, 0},
+			read := h.read(opening{views[0].log, views[0].honest[0].Machine, 1, 3, 1},
 				opening{views[1].log, views[1].honest[0].Machine, 1, 4, 0})
 			if version == schema.ManifestVersion3 {
 				if !slices.Equal(read, h.secrets) {
