@@ -16,9 +16,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 )
 
-// needsProcesses matches a script that gives riskprop its own environment or input, or that makes
-// it start copies of itself.
-var needsProcesses = regexp.MustCompile(`(?m)^(\[.*\] )*(env|stdin|ttyin) |--processes`)
+// needsProcesses matches a script that gives riskprop its own environment or input.
+var needsProcesses = regexp.MustCompile(`(?m)^(\[.*\] )*(env|stdin|ttyin) `)
 
 // CommandScripts runs the scripts in dir as [Scripts] does. Unless a script needs processes, its
 // "status" lines call riskprop in this process, which is much faster. Such calls change the working

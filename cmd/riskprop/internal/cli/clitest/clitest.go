@@ -26,6 +26,12 @@ func Main(m *testing.M) {
 	if os.Getenv("RELEASE") == "" {
 		testbed.UseWeakEncryption()
 	}
+	// A command that is called in this process may start its own executable, which is the test
+	// binary. That child must act as riskprop, and not run the tests again.
+	isTestFlag := func(arg string) bool { return strings.HasPrefix(arg, "-test.") }
+	if len(os.Args) > 1 && !slices.ContainsFunc(os.Args, isTestFlag) {
+		cli.Main()
+	}
 	testscript.Main(m, map[string]func(){"riskprop": cli.Main})
 }
 
