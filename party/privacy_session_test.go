@@ -174,7 +174,7 @@ var recordings = make(map[recordedSetting]*recording)
 // forEachRecording runs test on sessions of three banks in every version, with and without alerts
 // where the version has them. Further sessions in the oldest and the newest version have the other
 // method, larger thresholds, and a bank that is not among the first 2t+1. With slow tests, every
-// version with alerts has these sessions. A sample has only the newest version.
+// version with alerts has these sessions. A sample has only three banks in the newest version.
 func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 	long.NoRace(t)
 	for version := uint8(schema.ManifestVersion); version <= newestVersion(); version++ {
@@ -194,6 +194,9 @@ func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 				recordedSetting{banks: 6, alerts: true, neighbourhood: true})
 		}
 		for _, s := range settings {
+			if long.Sampled() && s.banks > 3 {
+				continue
+			}
 			s.version = version
 			s.accounts = 300
 			s.keyBits = 512

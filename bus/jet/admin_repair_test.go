@@ -51,6 +51,7 @@ func (h hosted) corrupt(server int) {
 
 // Verify only warns about a stopped server, but waits for a newly started one and checks it.
 func TestRepairWaitsForReplica(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	h := newReplicated(t)
 	h.Servers[0].Shutdown()

@@ -19,6 +19,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/bus/linktest"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 const proxyPassword = "p@ss:/#word"
@@ -111,6 +112,7 @@ func startServer(t *testing.T, kind string) (s *servertest.Site, server, address
 // With each transport and proxy type, the client verifies the server's certificate and can
 // reconnect after its renewal.
 func TestRoutes(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for kind, schemes := range map[string][]string{
 		"greeting": {"http", "https"}, "websocket": {"", "http", "https"}, "late greeting": {""},

@@ -14,6 +14,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/party/partytest/long"
 )
 
 // flipBitOfHead damages head i in the store of the common stream.
@@ -36,6 +37,7 @@ func flipBitOfHead(t *testing.T, store string, i int) {
 // If the server skips a damaged message, Tail reports its sequence number and delivers nothing
 // after it.
 func TestTailReportsDamagedMessage(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	var cases sync.WaitGroup
 	defer cases.Wait()

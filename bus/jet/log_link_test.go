@@ -116,6 +116,7 @@ func TestSlowLink(t *testing.T) {
 
 // A silently stalled link is reported as an outage. Pending transfers complete once it recovers.
 func TestCutLink(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	log, link := overLink(t, startConsortium(t), 0, jet.Forever)
 	x := tail(t, log)

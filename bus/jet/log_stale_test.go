@@ -7,11 +7,13 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // A server without a quorum cannot know that a record is absent. Repeated Gets lead to an outage
 // instead, so a party does not abort a session over a part that other servers hold.
 func TestAbsenceNeedsAQuorum(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := servertest.New(t, 3, true, "a", "b", "c")
 	s.StartAll(t)

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/party/partytest/long"
 )
 
 // hastyServer is a server whose replies to consumer resets all look as if the log were empty. A
@@ -42,6 +43,7 @@ func (c hastyConn) Read(p []byte) (int, error) {
 
 // A reader finds the log's end although another process of its party takes the pending heads.
 func TestEndIsFoundBesideAnotherReader(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		heads, after int

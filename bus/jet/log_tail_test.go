@@ -396,6 +396,7 @@ func TestHeartbeatBacklog(t *testing.T) {
 
 // A reader that is slow enough to stall the server's flow control still gets every head.
 func TestReadAllThroughFlowControl(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newSite(t)
 	const heads = 300 // spans several flow control windows, which start at 2 MB and double

@@ -13,6 +13,7 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/store"
 )
 
@@ -172,6 +173,7 @@ func (x trial) writeReasons(t *testing.T) (lines map[string][]reasonLine, replac
 
 // Every sentence in an account's reasons must match a known pattern and agree with the payments.
 func TestReasonsMatchPayments(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	required := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
 		"withheld", "not released", "added nothing", "raised rank", "raised score", "noise", "foreign account",

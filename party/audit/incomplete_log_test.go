@@ -10,6 +10,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -37,6 +38,7 @@ func (s *fixture) auditAs(reader string, hook mem.Hook) *audit {
 // that the session needed is missing, although the file is still written. A member cannot cause
 // this failure by signing an unneeded part.
 func TestExportOfALostPart(t *testing.T) {
+	long.Gate(t)
 	const sealed = "risk.run-2026.propagate.2.bob.alice.0"
 	aborted := func(t *testing.T) *fixture {
 		s := newFixture(t)

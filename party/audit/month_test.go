@@ -16,7 +16,7 @@ import (
 // Whatever point the others have reached when a bank withdraws, the attempt passes verification and
 // nobody is blamed.
 func TestWithdrawalPassesAudit(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	s := newFixture(t)
 	terms := s.Terms(s.Invite(""), "2026-01")
 	s.BeginAttempt(terms, 1)

@@ -140,6 +140,7 @@ func TestSignedTermsOfExports(t *testing.T) {
 // The terms apply even if the template's session name contains a second month or has a digit next
 // to MONTH.
 func TestTermsApplyUnderAnyAcceptedName(t *testing.T) {
+	long.Gate(t)
 	for _, name := range []string{"pilot-2025-10-MONTH", "v2MONTH", "MONTH1-2026-02"} {
 		for _, suffix := range []string{"", "-try2"} {
 			play := func(line, present, absent string) *monthFixture {

@@ -340,7 +340,7 @@ func TestOneBankAddsNoMissedMonth(t *testing.T) {
 }
 
 func TestRegisterOfARepeat(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	c, folder := newRegisterFixture(t, "abc"), t.TempDir()
 	c.play("abc", "abc", 1, toTheEnd)
 	c.addEdition(config.Amendment{Repeat: "2026-01"})

@@ -148,7 +148,7 @@ func TestUnconfirmedUnfitAborts(t *testing.T) {
 
 // Aborts with the code "unfit" pass verification if the replay finds the same inconsistency.
 func TestConfirmedUnfitAborts(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	a := newAttempt(t, func(round string, chunk party.Chunk) party.Chunk {
 		if round == "release" {
 			chunk.Data = slices.Clone(chunk.Data)

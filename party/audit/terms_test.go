@@ -268,7 +268,7 @@ func TestSubsetPassesAudit(t *testing.T) {
 }
 
 func TestSubsetBreaksTerms(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	for name, k := range map[string]struct {
 		template, members, absent string
 		threshold                 int
@@ -365,7 +365,7 @@ func TestForgedTerms(t *testing.T) {
 }
 
 func TestCeilings(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	low := strings.Replace(ceilings, "2", "1", 1)
 	for name, k := range map[string]struct {
 		template, signers, later string

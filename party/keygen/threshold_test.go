@@ -85,6 +85,7 @@ func (v falseValue) check(t *testing.T) (stopped bool) {
 // deal nor multiply. All honest members and the auditor must stop in the same round, or accept a
 // correct key because the value was the sender's free choice or is never used.
 func TestOneFalseValueAtALowThreshold(t *testing.T) {
+	long.Gate(t)
 	values := slices.Concat(
 		falseValues(t, 5, 1, 0), falseValues(t, 5, 1, 4), // a dealer, and a member that is none
 		falseValues(t, 6, 2, 0), falseValues(t, 6, 2, 5))

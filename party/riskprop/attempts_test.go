@@ -339,6 +339,7 @@ func TestWithdrawalLeadsToNoSecondRun(t *testing.T) {
 
 // A member cannot hide a result from an auditor by a late withdrawal and an attempt of its own.
 func TestLateWithdrawalHasNoSuccessor(t *testing.T) {
+	long.Gate(t)
 	b := newFinishedBanks(t)
 	b.withdrawCharlie(t, "run", b.status(t).Round+1)
 	b.write(t, "next.yaml", strings.Replace(testPropagate, "session: run", "session: run-try2", 1))

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"riskprop/party/audit"
+	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 )
 
 func TestProgramReplaysItsOwnRun(t *testing.T) {
+	long.Gate(t)
 	s := startPlayers(t)
 	s.run("run")
 	bob := s.party("bob", "run")

@@ -16,6 +16,7 @@ import (
 	"riskprop/party/internal/evidence"
 	"riskprop/party/node"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
 )
@@ -85,6 +86,7 @@ func TestFailedVerificationIsFinal(t *testing.T) {
 // Alice sends a corrupted share in the release round. The other parties must fail with the same
 // verdict on every invocation and write no scores, and an audit must not confirm any scores.
 func TestFalseShareFailsEveryInvocation(t *testing.T) {
+	long.Gate(t)
 	b := newBanks(t)
 	wait := b.startLying(t, "release")
 	for call := range 2 {

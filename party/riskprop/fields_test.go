@@ -166,6 +166,7 @@ func startLimitedPlayers(t *testing.T) *players {
 }
 
 func TestGuardsAreBesideTheIdentity(t *testing.T) {
+	long.Gate(t)
 	s := startLimitedPlayers(t)
 	s.run("run")
 	if stray := must(os.ReadDir(".")); len(stray) > 0 {
@@ -176,6 +177,7 @@ func TestGuardsAreBesideTheIdentity(t *testing.T) {
 }
 
 func TestGuardsInTheWorkingDirectoryAreAdopted(t *testing.T) {
+	long.Gate(t)
 	s := startLimitedPlayers(t)
 	// Releases up to 0.5.0 kept the state files in the working directory.
 	s.run("run", func(p *riskprop.Party) { p.Config.State = "." })

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 )
 
 // Folders and names for simulated user files: either likely choices, or easily confused with
@@ -67,6 +68,7 @@ func addForeignEntry(t *testing.T, random *rand.Rand, root string) []string {
 }
 
 func TestForgetLeavesForeignFiles(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	months := config.Forgotten{Before: "2020-04", Except: []string{"2020-02"}}
 	for seed := range uint64(16) {

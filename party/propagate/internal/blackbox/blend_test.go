@@ -129,7 +129,7 @@ func TestFlagsCountAccountsThatNoBankLifts(t *testing.T) {
 // Two accounts have joint risk, and the rest tie for the other alerts. Reported accounts win some
 // of these ties, but keep their local scores, and displace neither of the two.
 func TestReportedAccountsWinOnlyTies(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	for _, rules := range []ledger.Rules{protocol5(), neighbourhood(0)} {
 		// The budget of 20 exceeds the 10 accounts that are not reported.
 		s := evenBook{rules: rules, score: 0.01, paidByBob: 2, share: 500_000}.session(t, 30)
@@ -188,7 +188,7 @@ func TestSessionKeepsItsRuleForReports(t *testing.T) {
 
 // All parties restart before and after the values of the reported accounts are encrypted.
 func TestRestartKeepsReportsBlended(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	s := evenBook{rules: protocol5(), score: 0.01, paidByBob: 2, share: 500_000}.session(t, 30)
 	steady, restarted := s.log(t), s.log(t)
 	want := s.finish(s.readers(steady)...)[0]

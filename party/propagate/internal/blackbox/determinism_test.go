@@ -76,7 +76,7 @@ func checkCrashes(ref *partytest.Reference, member int) (runs, starts int, err e
 // TestCrashEverywhere stops a party before and after every operation of a propagation, each time in
 // a new session, and restarts it.
 func TestCrashEverywhere(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	runs, starts, err := checkCrashes(runRing(t), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestLogsWithAlertsArePinned(t *testing.T) {
 // TestTwinsAndSchedulesWithAlerts is like TestTwins and TestSchedules, for a whole session of
 // protocol 7.
 func TestTwinsAndSchedulesWithAlerts(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	s := alertRing(t, schema.ManifestVersion4)
 	ref := s.reference(t, s.configs)
 	for seed := range uint64(long.Count(6)) {
@@ -167,7 +167,7 @@ func TestTwinsAndSchedulesWithAlerts(t *testing.T) {
 // adds or changes. Without slow tests, he crashes at every 11th of these points. The log and his
 // result must be those of a session without faults.
 func TestCrashesInRoundsOfProtocol7(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	const bob = 1
 	rounds := []string{"commit", "challenge", "respond", "check", "rescale", "mask", "masked"}
 	stride := 11

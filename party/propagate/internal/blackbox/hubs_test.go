@@ -56,7 +56,7 @@ func TestTwinAdoptsTheHubLimit(t *testing.T) {
 }
 
 func TestHubLimitStaysInTheBank(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	for _, share := range []uint32{0, 250_000} {
 		ledgers := randomLedgers(t, 3, 20, true)
 		c := newConsortium(t, []string{"bank00", "bank01", "bank02"}, 512)

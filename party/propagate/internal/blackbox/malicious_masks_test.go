@@ -259,7 +259,7 @@ func checkCopierBlamed(t *testing.T, errs []error, round int, copiers ...string)
 // Of five banks, bank 0 copies the masks of bank 2, and bank 1 those of bank 4. Banks 0 and 3 then
 // have the same product of masks. Bank 0 has published the residues of bank 3 times the loot's.
 func TestCopiedMasks(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	forEachOwnKeyVersion(t, func(t *testing.T, version uint8) {
 		var chosen *modular.Vector
 		h := newHeist(t, version, 5, tamper("final", party.Everybody, func(data []byte) []byte {
@@ -368,7 +368,7 @@ func (h *heist) playViews(views [2]view, last int) (errs []error) {
 // includes the loot. The log shows that one to bank 3, and the other to bank 4. All three banks are
 // helpers of bank 1. The cheats take part in both views, and each honest bank in only one.
 func TestTwoViewsOfMasks(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	forEachOwnKeyVersion(t, func(t *testing.T, version uint8) {
 		h := newHeist(t, version, 7, unaltered)
 		advanceTo(t, "mask", h.all...)

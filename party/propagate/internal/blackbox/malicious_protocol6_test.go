@@ -48,7 +48,7 @@ func flipped(data []byte) []byte {
 }
 
 func TestLiesInProtocol6(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	testLies(t, schema.ManifestVersion3)
 }
 
@@ -110,7 +110,7 @@ func testLies(t *testing.T, version uint8) {
 // must stop too. Otherwise the attacker's flag shares would go unchecked, and it could have every
 // bit of every slot revealed.
 func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	forEachOwnKeyVersion(t, testNoFlagsWithoutAnHonestBank)
 }
 

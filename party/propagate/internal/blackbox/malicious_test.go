@@ -11,6 +11,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -20,7 +21,10 @@ import (
 
 // Bob edits his ledger to try to learn the score (0.7) of alice's account a, despite min_sources:
 // 3.
-func TestEditedAmounts(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion2, testEditedAmounts) }
+func TestEditedAmounts(t *testing.T) {
+	long.Gate(t)
+	forVersionAnd4(t, schema.ManifestVersion2, testEditedAmounts)
+}
 
 func testEditedAmounts(t *testing.T, version uint8) {
 	const huge = 1_000_000_000

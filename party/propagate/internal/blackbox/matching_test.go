@@ -106,7 +106,10 @@ func (r *trial) done(t *testing.T, bank int) *propagate.Done {
 
 // Bob's account x receives 100 from account b (score 0.2). Each case varies how the two banks
 // record further payments from account a (score 1).
-func TestMatchingRules(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion2, testMatchingRules) }
+func TestMatchingRules(t *testing.T) {
+	long.Gate(t)
+	forVersionAnd4(t, schema.ManifestVersion2, testMatchingRules)
+}
 
 func testMatchingRules(t *testing.T, version uint8) {
 	pay, wages := paymentToBob("a", 100, ""), paymentToBob("a", 700, "wages")

@@ -77,7 +77,10 @@ func TestMatchingRulesBackwards(t *testing.T) {
 
 // Bob probes the score (0.7) of alice's account a by paying it from a new account. The only other
 // edge of a has weight 30.
-func TestProbe(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion2, testProbe) }
+func TestProbe(t *testing.T) {
+	long.Gate(t)
+	forVersionAnd4(t, schema.ManifestVersion2, testProbe)
+}
 
 func testProbe(t *testing.T, version uint8) {
 	const other = "a,alice,b,alice,900,0,\n"

@@ -62,6 +62,7 @@ func doubled(key *paillier.Key, targetRound string, index int) alteration {
 // scores by sending wrong partial decryptions. Every honest member and the auditor must identify
 // them and continue without them.
 func TestWrongPartialDecryption(t *testing.T) {
+	long.Gate(t)
 	forVersionAnd4(t, schema.ManifestVersion, testWrongPartialDecryption)
 }
 

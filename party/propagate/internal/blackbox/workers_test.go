@@ -165,7 +165,7 @@ func testWorkersLackTheFinalCiphertext(t *testing.T, version uint8) {
 
 // A worker that knew the randomizer of a mask could read the mask from its helper's messages.
 func TestWorkersDoNotEncryptMasks(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	forEachOwnKeyVersion(t, func(t *testing.T, version uint8) {
 		s := newSeededSession(t, version, randomLedgers(t, 3, 8, false), nil)
 		workers := &localWorkers{}

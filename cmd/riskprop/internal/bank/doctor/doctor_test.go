@@ -24,6 +24,7 @@ import (
 	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -157,6 +158,7 @@ func TestConsortiumMismatch(t *testing.T) {
 // TestAuditorAddedLater checks that doctor suggests "log create" to an auditor who joined after the
 // log was created and cannot read it yet.
 func TestAuditorAddedLater(t *testing.T) {
+	long.Gate(t)
 	s := newSite(t).start(true)
 	s.timeout = 2 * time.Second
 	s.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {

@@ -26,6 +26,7 @@ func (l *league) asUnscreened(month string) {
 }
 
 func TestFindingsRaiseAnAlarmInAFirstMonth(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	const month, mapping = "2025-01", "alice/mapping.yaml"
 	l := newLeague(t)
@@ -136,6 +137,7 @@ func TestFindingsStrandNoMonth(t *testing.T) {
 
 // An earlier month that has only served as history keeps doing so if its data come out the same.
 func TestFindingsLeaveTheHistoryUsable(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	const history, month, mapping = "2025-01", "2025-02", "alice/mapping.yaml"
 	l := newLeague(t)
@@ -156,6 +158,7 @@ func TestFindingsLeaveTheHistoryUsable(t *testing.T) {
 
 // Reports train on a stored month whose ids are decomposed, however the labels spell them.
 func TestTrainingOnDecomposedIDs(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	const history, month = "2025-01", "2025-02"
 	const composed, decomposed = "\u00fc-", "u\u0308-"

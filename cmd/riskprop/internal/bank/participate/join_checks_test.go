@@ -90,6 +90,7 @@ func TestJoinAfterLosses(t *testing.T) {
 }
 
 func TestCommandsStateTheSessionsThreshold(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()

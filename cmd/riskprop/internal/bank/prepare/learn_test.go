@@ -18,6 +18,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/partytest/long"
 	"riskprop/party/store"
 )
 
@@ -132,6 +133,7 @@ func TestLearnEqualsLearningByHand(t *testing.T) {
 
 // Both commands put the unlisted accounts that resemble the suspects first, with the same cases.
 func TestLeadsAfterLearning(t *testing.T) {
+	long.Gate(t)
 	writeTrial(t)
 	prepareTrial(t, "--scores", "list.csv", "--learn", "--out", "data")
 	printed := clitest.MustRun(t, "demo", "--data", "data", "--method", "neighbourhood", "--key-bits", "512")
@@ -158,6 +160,7 @@ func TestLeadsAfterLearning(t *testing.T) {
 }
 
 func TestLearnWarnsOfChance(t *testing.T) {
+	long.Gate(t)
 	writeTrial(t)
 	writeText(t, "list.csv",
 		"account,suspect\nnorth0,0\nnorth14,1\nnorth22,1\nnorth31,1\nnorth40,1\nnorth49,1\nnorth57,1\n")

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 )
 
 // The public files of a consortium without and with dave.
@@ -204,6 +205,7 @@ func TestEarlierMonthWithOtherTerms(t *testing.T) {
 }
 
 func TestPostponeAChange(t *testing.T) {
+	long.Gate(t)
 	const remove, readmit = "--codes three.yaml" + threeBanks, "--codes four.yaml" + fourBanks
 	for name, x := range map[string]struct{ start, change, former string }{
 		"removal":                    {"", remove, readmit},

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 // unusualTable returns a random table in which new value formats keep appearing in later rows.
@@ -54,6 +56,7 @@ func withoutIrregularLines(table string) string {
 }
 
 func TestConcurrentParsingMatchesSerial(t *testing.T) {
+	long.Gate(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
 	const (
 		common = "version: 1 / banks: {AAAANL2A: a, BBBBNL2A: b} / rates: {EUR: 1, USD: 0.9} / " +

@@ -8,6 +8,8 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/xuri/excelize/v2"
+
+	"riskprop/party/partytest/long"
 )
 
 // withColumn converts pooledPayments with a list and --score-column, unless column is empty.
@@ -152,6 +154,7 @@ func TestInvalidScoreColumn(t *testing.T) {
 
 // The columns are chosen from the first rows, but must stay harmless to the end.
 func TestListColumnChangesAfterTheSample(t *testing.T) {
+	long.Gate(t)
 	type row struct {
 		Account string `parquet:"account"`
 		Value   string `parquet:"case_no"`

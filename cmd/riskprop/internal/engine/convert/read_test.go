@@ -4,6 +4,8 @@ import (
 	"compress/gzip"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 func TestEscapeFarIntoAFile(t *testing.T) {
@@ -21,6 +23,7 @@ func TestEscapeFarIntoAFile(t *testing.T) {
 }
 
 func TestFullWorksheet(t *testing.T) {
+	long.Gate(t)
 	table := func(payee string, rows int) string { return header + numbered("x,a,"+payee+",b,%d,2026-10-01\n", rows) }
 	full := []string{table("y", 1<<16-1), table("z", 1<<16-1)}
 	prepare(t, plainMap, full...).wantDoubts(t, "cut-off, cut-off", "t2.csv")

@@ -107,7 +107,7 @@ func TestTotals(t *testing.T) {
 
 // The totals account for every row and amount, however the payments are netted.
 func TestTotalsOfRandomExports(t *testing.T) {
-	long.NoRace(t)
+	long.Test(t)
 	const statement = "version: 1 / transactions: {account: f, counterparty: t, counterparty_bank: tb, amount: x, " +
 		"time: day, kind: kind} / reversals: {kind: r} / skip: {kind: void} / cash: {in: [cash]} / " + months
 	for seed := range uint64(40) {

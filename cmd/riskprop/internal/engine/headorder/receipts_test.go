@@ -9,6 +9,7 @@ import (
 	"riskprop/bus"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/cmd/riskprop/internal/engine/headorder"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -88,6 +89,7 @@ func TestReceiptsOfAFinishedSession(t *testing.T) {
 // The others finish the last round without bob, who lists a broadcast that he never writes. However
 // he drops out, their votes are no receipt for it.
 func TestNoReceiptFromVotesWithoutTheSender(t *testing.T) {
+	long.Gate(t)
 	ref := schema.NewRef(schema.All, []byte("never written"))
 	for name, records := range map[string][]schema.Head{
 		"listed as absent": {{Parts: []schema.Ref{ref}}},

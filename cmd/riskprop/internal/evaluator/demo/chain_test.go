@@ -14,6 +14,7 @@ var chainTable = regexp.MustCompile(`(?s)Risk follows the money.*?\n\n`)
 
 // The demo's output and the prompt fit an 80x24 terminal, and the README contains the same table.
 func TestChainInReadme(t *testing.T) {
+	long.Gate(t)
 	readme, err := os.ReadFile("../../../../../README.md")
 	clitest.Check(t, err)
 	clitest.ChdirTemp(t)

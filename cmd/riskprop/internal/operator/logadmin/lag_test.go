@@ -127,6 +127,7 @@ func TestMemberWithoutStreams(t *testing.T) {
 // If a member's streams and the common stream are all lost, the other members' heads still reveal
 // the loss.
 func TestMemberLostWithoutTrace(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newBackedUpSite(t)
 	s.must(os.RemoveAll(s.good))

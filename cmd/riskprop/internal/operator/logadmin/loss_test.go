@@ -199,6 +199,7 @@ func TestPruneKeepsNewAndUnreadableBackups(t *testing.T) {
 // A member's consent to retire a log does not cover records it writes later, for example to a new
 // log with the same name.
 func TestRetireAfterLaterRecords(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newBackedUpSite(t)
 	old := s.openAs("alice")

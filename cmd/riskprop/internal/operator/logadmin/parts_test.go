@@ -96,6 +96,7 @@ func TestFalseReceiptForAWithheldPart(t *testing.T) {
 // A restore that rebuilds the common stream omits its invalid records. The restored log must still
 // count as a continuation of its backup.
 func TestRebuildAfterAnInvalidHead(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s, sessions := newSite(t).start(), testbed.NewSessions(t)
 	s.Configure("oscar")

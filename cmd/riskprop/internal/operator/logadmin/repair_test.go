@@ -39,6 +39,7 @@ func wantInOrder(t *testing.T, text string, patterns ...string) {
 }
 
 func TestRepairKeepsNewerSessions(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newBackedUpSite(t)
 	s.corrupt("RISK-PARTS-bob", ".alice.bob.")

@@ -117,6 +117,7 @@ func TestRetireKeepsTheLogOfAnOpenRepeat(t *testing.T) {
 // Releases up to 0.9.0 write a consent as a text note. Consenting again succeeds if that note says
 // the same, although its bytes differ.
 func TestConsentAfterATextNote(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	writeTextNote := func(name, text string) {
@@ -143,6 +144,7 @@ func TestConsentAfterATextNote(t *testing.T) {
 }
 
 func TestConsentToAnUnknownLog(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
 	next := "RISK-" + dates.AddMonths(p.month, 3)

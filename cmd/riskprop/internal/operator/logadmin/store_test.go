@@ -79,6 +79,7 @@ func TestRepairSurvivesRestart(t *testing.T) {
 // "log create" must not recreate a stream while the server cannot write, because a failed creation
 // deletes the stream's files.
 func TestRepairOnAFullDisk(t *testing.T) {
+	long.Gate(t)
 	t.Parallel()
 	s := newBackedUpSite(t)
 	s.lose(storedStreams + "RISK-PARTS-alice/meta.inf")

@@ -57,6 +57,7 @@ func useLocalhost(t *testing.T) {
 }
 
 func TestClientCertificates(t *testing.T) {
+	long.Gate(t)
 	own, other := newCertificates(t), newCertificates(t)
 	for name, settings := range map[string]string{
 		"verify":    own.settings("verify: true"),
@@ -123,6 +124,7 @@ func TestListOfAddresses(t *testing.T) {
 }
 
 func TestContext(t *testing.T) {
+	long.Gate(t)
 	c := newCertificates(t)
 	serveStock(t, 1, c.settings("verify: true")+"authorization {user: team, password: pass-4711}")
 	useLocalhost(t)
@@ -144,6 +146,7 @@ func TestContext(t *testing.T) {
 }
 
 func TestOneAddressOfACluster(t *testing.T) {
+	long.Gate(t)
 	servers := serveStock(t, 3, "")
 	if p, warnings := mustSetUp(t); len(p.Servers) != 3 || warnings != "" {
 		t.Fatalf("%q, %s", p.Servers, warnings)
@@ -157,6 +160,7 @@ func TestOneAddressOfACluster(t *testing.T) {
 
 // The test uses 0.0.0.0 because it reaches this machine but is not a loopback address.
 func TestAdvertisedAddressNeedsTLS(t *testing.T) {
+	long.Gate(t)
 	serveStock(t, 3, fmt.Sprintf("client_advertise: '0.0.0.0:%d'", clitest.FreePorts(t, 1)))
 	if p, warnings := mustSetUp(t); len(p.Servers) != 1 || !strings.Contains(warnings, "needs tls://") {
 		t.Errorf("%q, %s", p.Servers, warnings)

@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/partytest/long"
 )
 
 // serveTier starts a cluster in operator mode and sets credentials for an account limited to one
@@ -42,6 +43,7 @@ func serveTier(t *testing.T, tier string) {
 }
 
 func TestOnlyTierR1(t *testing.T) {
+	long.Gate(t)
 	serveTier(t, "R1")
 	mustSetUp(t)
 	runBanks(t)

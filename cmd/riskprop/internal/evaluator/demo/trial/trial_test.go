@@ -23,6 +23,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -73,6 +74,7 @@ func open(t *testing.T, name string) *jet.Log {
 
 // The generated session file reflects the command-line flags.
 func TestFlagsBecomeTheSession(t *testing.T) {
+	long.Gate(t)
 	serve(t)
 	var amount fixed.Amount
 	clitest.Check(t, amount.UnmarshalText([]byte("12.5")))
