@@ -164,16 +164,11 @@ func TestTwinsAndSchedulesWithAlerts(t *testing.T) {
 }
 
 // Bob crashes and restarts before and after each of his operations in the rounds that protocol 7
-// adds or changes. Without slow tests, he crashes at every 11th of these points. The log and his
-// result must be those of a session without faults.
+// adds or changes. The log and his result must be those of a session without faults.
 func TestCrashesInRoundsOfProtocol7(t *testing.T) {
 	long.Test(t)
 	const bob = 1
 	rounds := []string{"commit", "challenge", "respond", "check", "rescale", "mask", "masked"}
-	stride := 11
-	if long.Enabled() {
-		stride = 1
-	}
 	s := alertRing(t, schema.ManifestVersion4)
 	ref, log := s.reference(t, s.configs), s.log(t)
 	readers := s.readers(log)
@@ -184,9 +179,6 @@ func TestCrashesInRoundsOfProtocol7(t *testing.T) {
 			return nil
 		}
 		seen[step] = true
-		if crashed[name] && len(seen)%stride != 0 {
-			return nil
-		}
 		crashed[name] = true
 		return errCrash
 	}
