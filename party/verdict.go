@@ -58,12 +58,16 @@ func VerdictOf(err error) Verdict {
 // Ended reports whether the session is over. If it is not, restarting the party resumes it.
 func (v Verdict) Ended() bool { return v != VerdictInput && v != VerdictFailed }
 
-// IsWithdrawal reports whether a session has ended with err because a member has left it without a
-// complaint, by an abort that has neither a code nor a culprit. Before protocol 6 no abort has a
-// code, so the result is then meaningless.
+// IsWithdrawal reports whether a session has ended with err because a member has withdrawn; see
+// [schema.Abort.IsWithdrawal]. Before protocol 6 no abort has a code, so the result is then
+// meaningless.
 func IsWithdrawal(err error) bool {
 	aborted, ok := errors.AsType[*Aborted](err)
-	return ok && VerdictOf(err) == VerdictAborted && aborted.Code == "" && aborted.Culprit == ""
+	if !ok || VerdictOf(err) != VerdictAborted {
+		return false
+	}
+	abort := &schema.Abort{Culprit: aborted.Culprit, Code: aborted.Code}
+	return abort.IsWithdrawal()
 }
 
 // Culprit returns the member that an error blames, or "".

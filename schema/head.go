@@ -94,6 +94,10 @@ type Abort struct {
 	Code    string `msgpack:"-"` // optional cause, such as AbortDeadline
 }
 
+// IsWithdrawal reports whether a is a withdrawal: an abort with neither a code nor a culprit, by
+// which a member leaves without a complaint. It returns false if a is nil.
+func (a *Abort) IsWithdrawal() bool { return a != nil && a.Code == "" && a.Culprit == "" }
+
 // envelope is the signed wrapper in which a head is stored on the log. Payload is the encoded Head.
 type envelope struct {
 	Protocol  uint8

@@ -92,7 +92,7 @@ func (n *node) reportWithheld() error {
 //
 // The exception is a restarted party that has already signed a head for the next round. The party
 // had seen no abort when it signed, so it tries to fetch the parts first, to reach the same outcome
-// as before.
+// as before. Its withdrawal is no such head, because it can take the place of its withheld parts.
 func (n *node) lookForAborts() error {
 	var abort error
 	for _, name := range n.Roster.Names() {
@@ -108,7 +108,7 @@ func (n *node) lookForAborts() error {
 		if err != nil {
 			continue
 		}
-		if name == n.Machine.Self() && n.backoff == 0 {
+		if name == n.Machine.Self() && n.backoff == 0 && !event.Head.Abort.IsWithdrawal() {
 			// Do not wait again if this party has already aborted and the deadline has passed.
 			if event.Head.Abort != nil && n.deadlinePassed(n.Start) {
 				n.reportRequested = n.Start

@@ -44,6 +44,16 @@ func Phases(m schema.PropagateManifest) []string {
 	return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Opening}
 }
 
+// IsReplaced reports whether the next attempt replaces the propagation of m, which has ended with
+// err. That requires a session that verifies its key, and a withdrawal before the first scores.
+func IsReplaced(m *party.Machine, err error) bool {
+	if !party.IsWithdrawal(err) || !schema.ProtocolFeatures(m.Protocol()).VerifiedKey {
+		return false
+	}
+	phase := m.Round().Plan().Phase
+	return phase == Setup || phase == schema.Keygen
+}
+
 // setupPlan returns the plan of a round in the Setup phase. The caller adds any messages.
 func (s *setup) setupPlan(name string, about party.About) party.Plan {
 	plan := party.Plan{Name: name, About: about, Phase: Setup, Search: s.Manifest.OwnKey(), Rest: s.roundsFrom(0)}

@@ -3,7 +3,6 @@ package session
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -26,7 +25,7 @@ func Successor(ctx context.Context, log bus.Log, named party.Session) (string, e
 		if err != nil || event.Head.Abort == nil {
 			return nil
 		}
-		withdrawn = event.Head.Abort.Code == "" && event.Head.Abort.Culprit == ""
+		withdrawn = event.Head.Abort.IsWithdrawal()
 		return errAborted
 	})
 	if errors.Is(err, errAborted) {
@@ -54,8 +53,7 @@ func Successor(ctx context.Context, log bus.Log, named party.Session) (string, e
 // successor returns the ID of the next attempt if the session has ended with a withdrawal before
 // its first score round, and otherwise "".
 func (t *Tracker) successor() string {
-	sendsScores := func(r *trackedRound) bool { return r.plan.Phase == propagate.Encryption }
-	if !t.verified || !party.IsWithdrawal(t.failure) || slices.ContainsFunc(t.rounds, sendsScores) {
+	if !propagate.IsReplaced(t.machine, t.failure) {
 		return ""
 	}
 	return schema.NextAttempt(t.session.ID)

@@ -26,7 +26,6 @@ type Tracker struct {
 	log         bus.Log
 	session     party.Session
 	machine     *party.Machine // owned by node.Run while Run is in progress
-	verified    bool           // whether the session verifies its key
 	deadline    uint64         // Unix time in seconds, or 0 for none
 	partTimeout time.Duration
 	watch       bool         // whether to wait for new records until the session ends
@@ -50,7 +49,7 @@ type Tracker struct {
 // missing from the log.
 func NewTracker(log bus.Log, machine *party.Machine, deadline uint64, partTimeout time.Duration) *Tracker {
 	return &Tracker{log: log, session: machine.Session(), machine: machine, deadline: deadline,
-		partTimeout: partTimeout, verified: schema.ProtocolFeatures(machine.Round().Plan().Protocol).VerifiedKey}
+		partTimeout: partTimeout}
 }
 
 // Failure returns the error that ended the session, or nil.
