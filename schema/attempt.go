@@ -3,6 +3,7 @@ package schema
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -41,4 +42,12 @@ func Attempts(id string) []string {
 		ids = append(ids, id)
 	}
 	return ids
+}
+
+// IsAttempt reports whether id is the session first or one of the attempts that follow it, also
+// beyond [MaxAttempts], as in a month.
+func IsAttempt(first, id string) bool {
+	base, from := splitAttempt(first)
+	other, number := splitAttempt(id)
+	return other == first || (other == base && number >= from) || slices.Contains(Attempts(first), id)
 }

@@ -47,3 +47,28 @@ func TestAttemptsAreLegalAndDistinct(t *testing.T) {
 		}
 	}
 }
+
+func TestIsAttempt(t *testing.T) {
+	long := strings.Repeat("x", schema.MaxSession)
+	for _, c := range []struct {
+		first, id string
+		want      bool
+	}{
+		{"run", "run", true},
+		{"run", "run-try2", true},
+		{"run", "run-try21", true},
+		{"run-try2", "run-try3", true},
+		{"run-try2", "run-try2-try2", true}, // as a month names its attempts
+		{long, schema.Attempts(long)[8], true},
+		{"run-try2", "run", false},
+		{"run-try3", "run-try2", false},
+		{"run", "run-try1", false},
+		{"run", "run-2", false},
+		{"run", "run-2-try2", false},
+		{long, schema.NextAttempt(long[1:] + "y"), false},
+	} {
+		if got := schema.IsAttempt(c.first, c.id); got != c.want {
+			t.Errorf("IsAttempt(%q, %q) = %t, want %t", c.first, c.id, got, c.want)
+		}
+	}
+}

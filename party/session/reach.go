@@ -34,6 +34,19 @@ func Reach(ctx context.Context, log bus.Log, machine *party.Machine, found func(
 	return err
 }
 
+// HasEnded replays a propagation that generates its own key, and reports whether it is over, with
+// or without a result. Unlike a scan of the heads, the replay gives the answer that the members
+// reach: they also look for aborts that the log has not yet put in order.
+func (s *Description) HasEnded(ctx context.Context, log bus.Log) (bool, error) {
+	machine, err := s.Auditor(nil)
+	if err != nil {
+		return false, err
+	}
+	t := NewTracker(log, machine, 0, 0)
+	err = t.Run(ctx, zerolog.Nop())
+	return machine.Done() || t.Failure() != nil, err
+}
+
 // EncryptionRound returns the number of a propagation's first score round. In protocol 6, finding
 // that round requires replaying the key generation. If the replay ends early, the result is the
 // earliest round in which scores could have followed.

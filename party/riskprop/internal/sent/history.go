@@ -2,7 +2,8 @@
 // log cannot make it reveal more than it agreed to.
 //
 //   - [History] lists the runs in which the bank has sent scores for the same data.
-//   - [Limit] applies max_runs to a session, from that history and from the log.
+//   - [Limit] applies max_runs to a session, from that history and from the log, and lets only one
+//     of its attempts send scores.
 //   - [Watermark] detects that a session's log was replaced or rolled back.
 //
 // The scoreGate in party/riskprop checks them before publishing a record. Package store defines
@@ -68,17 +69,15 @@ type History struct {
 }
 
 // ReadHistory returns the bank's runs for the period named by covers. It merges the bank's record
-// files, its stored results, and the runs in logged, which the caller found on the log.
+// files, its stored results, and the runs in logged, which the caller found on the log. The
+// sessions without covers share one history, which has only their records.
 func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) {
-	if covers == "" {
-		return History{}, nil
-	}
 	// Read results before records. A concurrent process writes its record first, so this order
 	// never sees a new result without its record.
 	stored, unlisted := storedRuns(c, covers)
 	records, next, err := c.Store().SentRecords(covers)
 	if err := cmp.Or(unlisted, err); err != nil {
-		return History{}, fmt.Errorf("cannot check max_runs: %w", err)
+		return History{}, fmt.Errorf("cannot check the earlier runs: %w", err)
 	}
 	h := History{Recorded: len(records), Next: next}
 	for _, s := range records {
@@ -111,6 +110,9 @@ func (h History) RecordNext(own Run) error {
 // storedRuns returns the bank's joint runs for the given period, oldest first, according to the
 // results in c.Scores. It skips unreadable results.
 func storedRuns(c *config.Party, covers string) (runs []Run, err error) {
+	if covers == "" {
+		return nil, nil
+	}
 	stored, err := store.RunHeaders(c.Scores)
 	stored = slices.DeleteFunc(stored, func(run store.Run) bool {
 		joint := run.Consortium != "" && schema.ValidateSession(run.LastAttempt()) == nil
