@@ -120,7 +120,7 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 	hybrid := schema.VersionFeatures(s.manifest.Version).Hybrid && machine.Name() != "seal-secrets"
 	if peer := party.Culprit(failure); result.Difference == "" && hybrid && errors.Is(failure, seal.ErrOpen) {
 		return fmt.Errorf("cannot verify the side of %s: a sealed part from %s does not open in round %d (%s), "+
-			"and %w: hold it against neither, and audit without --as or --grant to verify the log",
+			"and %w: hold it against neither, and verify the log with an audit that replays no bank's side",
 			b.name, peer, machine.Number(), machine.Name(), errUnattributable)
 	}
 	return nil

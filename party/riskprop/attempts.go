@@ -23,7 +23,8 @@ func (r *run) runAttempts(ctx context.Context, log bus.Log) error {
 		}
 		if number == schema.MaxAttempts {
 			return fmt.Errorf("%s has used all its %d attempts, and in the last one %w. No score was sent: find the "+
-				"cause (see docs/troubleshooting.md), then start again with a new session id", r.name, number, err)
+				"cause, such as a second copy of a party with its own state folder (see docs/troubleshooting.md), "+
+				"then start again with a new session id", r.name, number, err)
 		}
 		r.session = r.session.Renamed(schema.NextAttempt(r.session.ID))
 		r.outcome.Attempt = r.session.ID

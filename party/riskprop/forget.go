@@ -68,8 +68,12 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	}
 	months.Except = slices.Concat(months.Except, holds)
 	if at := slices.IndexFunc(months.Except, earlier.Has); at >= 0 {
-		return nil, fmt.Errorf("%s is already forgotten and can only be recovered from a backup: "+
-			"remove it from --except, or end its hold with --lift", months.Except[at])
+		remedy := "remove it from --except"
+		if slices.Contains(holds, months.Except[at]) {
+			remedy = "end its hold with --lift"
+		}
+		return nil, fmt.Errorf("%s is already forgotten and can only be recovered from a backup: %s",
+			months.Except[at], remedy)
 	}
 	m := &Month{Party: Party{Config: c, DryRun: dryRun}}
 	months = earlier.Union(months)

@@ -145,7 +145,7 @@ func (r monthReview) accept(record *step.Record) (state string, err error) {
 	digest = cmp.Or(digest, record.Scored) // a month can be repeated after its export is removed
 	if err != nil || digest != record.Export || record.Alarms == nil || r.DryRun {
 		return "", fmt.Errorf("there is no alarm to accept for the current export of %s: "+
-			"first run riskprop monthly without --accept and --dry-run, or choose another month with --month", r.month)
+			"first run riskprop monthly --month %[1]s, or choose another month", r.month)
 	}
 	if r.AlarmCode != "" && !strings.EqualFold(r.AlarmCode, record.AlarmCode()) {
 		return "", fmt.Errorf("the current alarms of %s do not match the code %.20q, so nothing was accepted: "+

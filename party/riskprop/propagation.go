@@ -34,19 +34,17 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 		r.outcome.Key = fmt.Sprintf("%x", setup.KeyID)
 	}
 	if err := r.runNode(ctx, log, machine, readOnly); err != nil {
-		if m, ok := propagate.Unaccepted(machine); ok && party.VerdictOf(err).Ended() {
-			r.reportMatching(setup.Manifest, m)
-			r.writeUnmatched(setup.Manifest, digest, m)
-			// The other bank of the pair may have refused first, and its abort names no remedy.
-			own := setup.Books.Check(setup.Manifest, m.Peers)
-			if own != nil && party.VerdictOf(err) == party.VerdictAborted {
-				return fmt.Errorf("%w; %v", err, own)
-			}
+		m, unaccepted := propagate.Unaccepted(machine)
+		if !unaccepted || !isRefusal(err) {
+			return err
 		}
-		return err
+		r.reportMatching(setup.Manifest, m) // the error has the warning's advice
+		r.writeUnmatched(setup.Manifest, digest, m)
+		return withOwnRefusal(err, setup.Books.Check(setup.Manifest, m.Peers))
 	}
 	done := machine.Round().(*propagate.Done)
 	r.reportMatching(setup.Manifest, done.Report.Matching)
+	r.warnOfMatching(setup.Manifest)
 	if done.Key != nil {
 		r.outcome.setKey(done.Key)
 	}
@@ -54,6 +52,27 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 		return fmt.Errorf("%w. The other members were not notified: see docs/troubleshooting.md", done.Err)
 	}
 	return r.finish(ctx, setup.Manifest, digest, done)
+}
+
+// isRefusal reports whether a session has ended with err because a member has refused to continue.
+func isRefusal(err error) bool {
+	aborted, _ := errors.AsType[*party.Aborted](err)
+	return party.VerdictOf(err) == party.VerdictRefused ||
+		(aborted != nil && aborted.Code == string(party.VerdictRefused))
+}
+
+// withOwnRefusal adds this bank's objection to the books, if it has one, to err. The other bank of
+// the pair may have refused first, and its abort names no remedy.
+func withOwnRefusal(err, own error) error {
+	aborted, _ := errors.AsType[*party.Aborted](err)
+	refusal, _ := errors.AsType[*party.Refusal](own)
+	switch {
+	case aborted == nil || refusal == nil:
+		return err
+	case aborted.Reason == refusal.Reason: // %.0w wraps the abort without repeating the reason
+		return fmt.Errorf("%.0w%s aborted the session, and this bank refuses it too: %v", err, aborted.By, own)
+	}
+	return fmt.Errorf("%w; %v", err, own)
 }
 
 // readLedger calls loadLedger and warns about problems in the data.

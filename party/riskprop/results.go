@@ -153,14 +153,19 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 
 // reportMatching records and shows how well the bank's payments match each peer's.
 func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matching) {
-	rules := propagate.Rules(manifest)
-	r.outcome.Matching = analysis.Matches(rules, m)
+	r.outcome.Matching = analysis.Matches(propagate.Rules(manifest), m)
 	for _, p := range r.outcome.Matching {
 		if p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {
 			r.Notify(Info, "Unmatched with %s: %s (of %d edges, %d only here, %d only there, %d with different amounts)",
 				p.Bank, p.Shares(), p.Edges, p.OnlyHere, p.OnlyThere, p.AmountsDiffer)
 		}
-		if !rules.Reconcile && p.AmountsDiffer <= p.Agreed {
+	}
+}
+
+// warnOfMatching warns of each peer with which the result is based on poorly matched payments.
+func (r *run) warnOfMatching(manifest schema.PropagateManifest) {
+	for _, p := range r.outcome.Matching {
+		if !propagate.Rules(manifest).Reconcile && p.AmountsDiffer <= p.Agreed {
 			continue // reportPayments warns of unmatched edges
 		}
 		if text := p.Warning(r.Config.Name); text != "" {

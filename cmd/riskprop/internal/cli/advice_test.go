@@ -31,7 +31,7 @@ func TestAdviserKnowsAllCommands(t *testing.T) {
 
 func TestAdviser(t *testing.T) {
 	for _, c := range []struct{ user, text string }{ // @ marks the place of the flag
-		{"alice", "details omitted: run riskprop monthly@ --month 2026-10 --dry-run without --json-logs"},
+		{"alice", "details omitted: run riskprop monthly@ --month 2026-10 --dry-run"},
 		{"alice", "Run riskprop monthly@ to continue.\nOr see riskprop status@\n(riskprop doctor@)"},
 		{"alice", "check that the operator has run riskprop log create; if so, run riskprop doctor@"},
 		{"alice", "ask the operator to run riskprop doctor, and to keep riskprop log watch running"},

@@ -32,8 +32,8 @@ func (n *Notifier) Redact(err error, text string) error {
 // SeeDetails tells the user how to view the details about month that are omitted when
 // [Notifier.Detailed] is false.
 func SeeDetails(month store.Month) string {
-	return "details omitted because they may name accounts: run riskprop monthly --month " + string(month) +
-		" --dry-run without --json-logs"
+	return fmt.Sprintf("details omitted because they may name accounts: run riskprop monthly --month %s --dry-run",
+		month)
 }
 
 // WarnRedacted emits warnings in full if n.Detailed is set, and otherwise only their count. A dry

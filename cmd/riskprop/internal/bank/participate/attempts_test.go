@@ -8,8 +8,12 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party"
 	"riskprop/party/month"
+	"riskprop/party/node"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
+	"riskprop/schema"
 )
 
 // wantReported checks that exactly alice's accounts first through last have score 1 in column.
@@ -252,6 +256,11 @@ func TestMisfittingBooksDoNotSpendTheMonth(t *testing.T) {
 			if i > 0 && !strings.Contains(o.Reason, advice) {
 				t.Errorf("%s is not told of %q: %s", o.Party, advice, o.Reason)
 			}
+			for _, reason := range []string{advice, "aborted the session", ": check "} {
+				if strings.Count(c.stderr, reason) > 1 {
+					t.Errorf("%s is told twice of %q: %s", o.Party, reason, c.stderr)
+				}
+			}
 			l.read(o.Party + "/scores/run-2025-01/unmatched.csv")
 		}
 		l.wantSent(name)
@@ -360,4 +369,33 @@ func TestConsortiumChangesDuringStalledAttempt(t *testing.T) {
 		l.wantSessions("*", "run-2025-03-try2")
 		l.wantSent(name, "run-2025-03-try2")
 	})
+}
+
+// While a month is in its second attempt, "riskprop party" with the same state folder is shown a
+// log on which it sends scores in the first. The month must send none, although max_runs allows it.
+func TestMonthSendsNoScoresInASecondAttempt(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const name, first = "2025-01", "run-2025-01"
+	l := newLeagueWith(t, founders(), leagueTemplate+"max_runs: 2\n")
+	l.serve()
+	l.export(name, 28, founders()...)
+	c, log := l.connect("charlie")
+	identity, err := c.Member()
+	clitest.Check(t, err)
+	slot := party.Session{Proto: schema.Propagate, ID: first}.HeadSlot(0, "charlie")
+	clitest.Check(t, log.Append(t.Context(), slot.Subject(), identity.SignAbort(slot, [32]byte{}, "no", "test")))
+	l.startAll(name, "bob", "charlie")
+
+	m := l.month("alice", name)
+	var recorded error
+	m.Trace.Observe = func(e node.Event) {
+		if e.Kind == node.Began && e.Name == "prove" {
+			recorded = store.Sent{Covers: name, Session: first, MaxRuns: 2}.Create(m.Config.Store().SentFile(name, 1))
+		}
+	}
+	if o, err := m.Run(t.Context()); err == nil || recorded != nil {
+		t.Errorf("got %+v and %v, want a failure after the record", o, recorded)
+	}
+	l.wantSent(name, first)
 }

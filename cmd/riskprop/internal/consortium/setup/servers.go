@@ -206,8 +206,11 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	if c.DevCA || c.TLSCert != "" || c.TLSKey != "" || c.CA != "" {
 		return errors.New("--accounts writes only accounts: omit the certificate flags")
 	}
-	if c.WSSPort != 0 || c.MaxStore != 0 {
-		return errors.New("--accounts writes only accounts: omit --websocket-port and --max-store")
+	if c.WSSPort != 0 {
+		return errors.New("--accounts writes only accounts: omit --websocket-port")
+	}
+	if c.MaxStore != 0 {
+		return errors.New("--accounts writes only accounts: omit --max-store")
 	}
 	users, err := usersOf(consortium, string(c.Out))
 	if err != nil {
