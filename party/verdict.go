@@ -66,8 +66,7 @@ func IsWithdrawal(err error) bool {
 	if !ok || VerdictOf(err) != VerdictAborted {
 		return false
 	}
-	abort := &schema.Abort{Culprit: aborted.Culprit, Code: aborted.Code}
-	return abort.IsWithdrawal()
+	return schema.Abort{Culprit: aborted.Culprit, Code: aborted.Code}.IsWithdrawal()
 }
 
 // Culprit returns the member that an error blames, or "".

@@ -94,9 +94,14 @@ type Abort struct {
 	Code    string `msgpack:"-"` // optional cause, such as AbortDeadline
 }
 
-// IsWithdrawal reports whether a is a withdrawal: an abort with neither a code nor a culprit, by
-// which a member leaves without a complaint. It returns false if a is nil.
-func (a *Abort) IsWithdrawal() bool { return a != nil && a.Code == "" && a.Culprit == "" }
+// IsWithdrawal reports whether a has neither a code nor a culprit, so that its sender leaves
+// without a complaint. Before protocol 6 no abort has a code; see [Head.IsWithdrawal].
+func (a Abort) IsWithdrawal() bool { return a.Code == "" && a.Culprit == "" }
+
+// IsWithdrawal reports whether h is a withdrawal. Protocols before 6 have none.
+func (h *Head) IsWithdrawal() bool {
+	return h.Protocol >= Protocol6 && h.Abort != nil && h.Abort.IsWithdrawal()
+}
 
 // envelope is the signed wrapper in which a head is stored on the log. Payload is the encoded Head.
 type envelope struct {

@@ -108,7 +108,7 @@ func (n *node) lookForAborts() error {
 		if err != nil {
 			continue
 		}
-		if name == n.Machine.Self() && n.backoff == 0 && !event.Head.Abort.IsWithdrawal() {
+		if name == n.Machine.Self() && n.backoff == 0 && !event.Head.IsWithdrawal() {
 			// Do not wait again if this party has already aborted and the deadline has passed.
 			if event.Head.Abort != nil && n.deadlinePassed(n.Start) {
 				n.reportRequested = n.Start

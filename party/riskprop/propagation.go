@@ -11,6 +11,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/schema"
 )
 
 // propagate takes part in a propagation.
@@ -35,7 +36,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	}
 	if err := r.runNode(ctx, log, machine, readOnly); err != nil {
 		m, unaccepted := propagate.Unaccepted(machine)
-		if !unaccepted || !isRefusal(err) {
+		if !unaccepted || !wasRefused(machine, err) {
 			return err
 		}
 		r.reportMatching(setup.Manifest, m) // the error has the warning's advice
@@ -54,11 +55,13 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	return r.finish(ctx, setup.Manifest, digest, done)
 }
 
-// isRefusal reports whether a session has ended with err because a member has refused to continue.
-func isRefusal(err error) bool {
-	aborted, _ := errors.AsType[*party.Aborted](err)
-	return party.VerdictOf(err) == party.VerdictRefused ||
-		(aborted != nil && aborted.Code == string(party.VerdictRefused))
+// wasRefused reports whether the session of m has ended with err because a member has refused to
+// continue. Before protocol 6 an abort does not say, so it is taken for a refusal.
+func wasRefused(m *party.Machine, err error) bool {
+	if aborted, ok := errors.AsType[*party.Aborted](err); ok {
+		return aborted.Code == string(party.VerdictRefused) || m.Protocol() < schema.Protocol6
+	}
+	return party.VerdictOf(err) == party.VerdictRefused
 }
 
 // withOwnRefusal adds this bank's objection to the books, if it has one, to err. The other bank of

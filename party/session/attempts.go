@@ -25,7 +25,7 @@ func Successor(ctx context.Context, log bus.Log, named party.Session) (string, e
 		if err != nil || event.Head.Abort == nil {
 			return nil
 		}
-		withdrawn = event.Head.Abort.IsWithdrawal()
+		withdrawn = event.Head.IsWithdrawal()
 		return errAborted
 	})
 	if errors.Is(err, errAborted) {
