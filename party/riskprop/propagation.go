@@ -41,6 +41,10 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 		}
 		r.reportMatching(setup.Manifest, m) // the error has the warning's advice
 		r.writeUnmatched(setup.Manifest, digest, m)
+		if setup.Manifest.FailOnMismatch {
+			r.Notify(Info, "With mismatch: fail, any difference between two banks' payments ends a session. "+
+				"Correct the exports, or remove that key for the next session.")
+		}
 		return withOwnRefusal(err, setup.Books.Check(setup.Manifest, m.Peers))
 	}
 	done := machine.Round().(*propagate.Done)

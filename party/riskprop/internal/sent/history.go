@@ -2,8 +2,8 @@
 // log cannot make it reveal more than it agreed to.
 //
 //   - [History] lists the runs in which the bank has sent scores for the same data.
-//   - [Limit] applies max_runs to a session, from that history and from the log, and lets only one
-//     of its attempts send scores.
+//   - [Limit] applies max_runs to a session, from that history and from the log, and gives its ID
+//     at most one run.
 //   - [Watermark] detects that a session's log was replaced or rolled back.
 //
 // The scoreGate in party/riskprop checks them before publishing a record. Package store defines
