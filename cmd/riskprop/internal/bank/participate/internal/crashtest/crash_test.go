@@ -125,8 +125,8 @@ func singleCrashes(h *history) (plans []crashPlan) {
 func comparePlans(a, b crashPlan) int { return strings.Compare(a.String(), b.String()) }
 
 // crashPairs yields plans that add a second crash to one of singles, while hasBudget accepts the
-// number yielded so far. It takes each kind of second point in turn, so that the rare kinds, such as
-// a withdrawal, are played as often as the common ones.
+// number yielded so far. It takes each kind of second point in turn, so that the rare kinds, such
+// as a withdrawal, are played as often as the common ones.
 func crashPairs(t *testing.T, singles []*history, random *rand.Rand, hasBudget func(int) bool) iter.Seq[crashPlan] {
 	byKind := make(map[string][]crashPlan)
 	for _, h := range singles {
