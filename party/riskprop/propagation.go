@@ -43,7 +43,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 		r.writeUnmatched(setup.Manifest, digest, m)
 		if setup.Manifest.FailOnMismatch {
 			r.Notify(Info, "With mismatch: fail, any difference between two banks' payments ends a session. "+
-				"Correct the exports, or remove that key for the next session.")
+				"Correct the exports or remove that key, and then start a new session.")
 		}
 		return withOwnRefusal(err, setup.Books.Check(setup.Manifest, m.Peers))
 	}
