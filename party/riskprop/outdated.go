@@ -52,15 +52,11 @@ func (r *run) mayOnlyRead(ctx context.Context, log bus.Log) (bool, error) {
 // checkFirstScore refuses the first score of an outdated session, unless the bank has recorded this
 // very run. mayOnlyRead is not enough: it trusts parts, which are unsigned, and a log that was
 // rolled back can lead to another key under the same session id.
-func (r *run) checkFirstScore(own sent.Run) error {
-	if !r.isOutdated() {
-		return nil
-	}
-	h, err := sent.ReadHistory(r.Config, own.Covers, nil)
-	if err == nil && !slices.ContainsFunc(h.Runs, own.Is) {
+func (r *run) checkFirstScore(h sent.History, own sent.Run) error {
+	if r.isOutdated() && !slices.ContainsFunc(h.Runs, own.Is) {
 		return r.errOutdated()
 	}
-	return err
+	return nil
 }
 
 // warnOfOutdatedWait warns that the first scores of the awaited banks may never come.

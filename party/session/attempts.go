@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/rs/zerolog"
-
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/propagate"
@@ -41,13 +39,11 @@ func Successor(ctx context.Context, log bus.Log, named party.Session) (string, e
 	if err != nil || !s.Propagate.OwnKey() || s.CheckRoster() != nil {
 		return "", err
 	}
-	machine, err := s.Auditor(nil)
+	t, err := s.replay(ctx, log)
 	if err != nil {
 		return "", err
 	}
-	t := NewTracker(log, machine, 0, 0)
-	err = t.Run(ctx, zerolog.Nop())
-	return t.successor(), err
+	return t.successor(), nil
 }
 
 // successor returns the ID of the next attempt if the session has ended with a withdrawal before

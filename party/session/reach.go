@@ -38,13 +38,21 @@ func Reach(ctx context.Context, log bus.Log, machine *party.Machine, found func(
 // or without a result. Unlike a scan of the heads, the replay gives the answer that the members
 // reach: they also look for aborts that the log has not yet put in order.
 func (s *Description) HasEnded(ctx context.Context, log bus.Log) (bool, error) {
-	machine, err := s.Auditor(nil)
+	t, err := s.replay(ctx, log)
 	if err != nil {
 		return false, err
 	}
+	return t.machine.Done() || t.failure != nil, nil
+}
+
+// replay returns a tracker that has read a propagation with its own key to the end of the log.
+func (s *Description) replay(ctx context.Context, log bus.Log) (*Tracker, error) {
+	machine, err := s.Auditor(nil)
+	if err != nil {
+		return nil, err
+	}
 	t := NewTracker(log, machine, 0, 0)
-	err = t.Run(ctx, zerolog.Nop())
-	return machine.Done() || t.Failure() != nil, err
+	return t, t.Run(ctx, zerolog.Nop())
 }
 
 // EncryptionRound returns the number of a propagation's first score round. In protocol 6, finding
