@@ -18,6 +18,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party"
+	"riskprop/party/internal/logtest"
 	"riskprop/party/node"
 	"riskprop/party/node/internal/nodetest"
 	"riskprop/party/partytest/long"
@@ -205,7 +206,7 @@ func votedAbsent(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string {
 	ticks := make(chan time.Time)
 	for i := range 3 {
 		config := w.bulkNode(t, i, &votedBulk{bulk{parts: parts, compute: func(int) {}}})
-		config.Log, config.Grace = wrap(nodetest.WithoutVotes(config.Log, w.roster)), time.Second
+		config.Log, config.Grace = wrap(logtest.WithoutVotes(config.Log, w.roster)), time.Second
 		if i == 0 {
 			config.Ticks = ticks
 		}

@@ -15,8 +15,8 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/internal/logtest"
 	"riskprop/party/node"
-	"riskprop/party/node/internal/nodetest"
 	"riskprop/party/partytest"
 	"riskprop/schema"
 )
@@ -83,7 +83,7 @@ func TestNobodyWaitsForItself(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range 3 {
 			config := w.voter(t, i)
-			config.Log = nodetest.WithoutVotes(config.Log, w.roster)
+			config.Log = logtest.WithoutVotes(config.Log, w.roster)
 			config.Observe = func(e node.Event) {
 				if i == 0 && e.Kind == node.Waiting {
 					awaited = e.Awaited

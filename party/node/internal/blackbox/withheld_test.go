@@ -15,6 +15,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party"
+	"riskprop/party/internal/logtest"
 	"riskprop/party/keygen"
 	"riskprop/party/node"
 	"riskprop/party/node/internal/nodetest"
@@ -267,7 +268,7 @@ func TestAbortThatIsNotDelivered(t *testing.T) {
 		defer cancel()
 		for _, readOnly := range []bool{true, false} {
 			bob := w.config(t, 1, nil)
-			bob.Log, bob.ReadOnly = nodetest.WithoutAborts(bob.Log), readOnly
+			bob.Log, bob.ReadOnly = logtest.WithoutAborts(bob.Log), readOnly
 			bob.Ticks = time.Tick(time.Second)
 			if _, err := node.Run(ctx, bob); party.VerdictOf(err) != party.VerdictAborted {
 				t.Errorf("read-only %t: %v", readOnly, err)
