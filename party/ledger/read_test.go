@@ -233,7 +233,7 @@ func TestErrorsInTransactions(t *testing.T) {
 		{"missing column", "id_source,bank_source,id_destination,bank_destination\n",
 			`T.csv:1: column amount is missing: the header has "id_source", "bank_source", "id_destination", "bank_destination"`},
 		{"double optional column", "period," + goodHeader, `T.csv:1: duplicate column period: remove one`},
-		{"too few fields", goodHeader + good + "b1,bob\n", `T.csv:3: the line has 2 fields, the header has 6: quote any field that contains the delimiter`},
+		{"too few fields", goodHeader + good + "b1,bob\n", `T.csv:3: the line has 2 fields, the header has 6: add the missing fields, or quote any field that contains a line break`},
 		{"empty source", goodHeader + ",bob,a1,alice,1,0\n", `T.csv:2: column id_source: an account id is missing`},
 		{"empty destination", goodHeader + "b1,bob,,alice,1,0\n", `T.csv:2: column id_destination: an account id is missing`},
 		{"long foreign id", goodHeader + good + long + ",bob,a1,alice,1,0\n",

@@ -43,7 +43,7 @@ func TestParseScoresRefuses(t *testing.T) {
 		"id,initial_score,risk_score\na,2,0\n": `S.csv:2: column initial_score: the score must be between 0 and 1, found "2"`,
 		"id,initial_score,risk_score\na,0,x\n": `S.csv:2: column risk_score: not a decimal number: expected a value such as 0.25, found "x"`,
 		"id,initial_score,risk_score\na,0,0\na,0,0\n": `S.csv:3: column id: duplicate account "a", first seen on line 2`,
-		"id,initial_score,risk_score\na,0\n":          `S.csv:2: the line has 2 fields, the header has 3: quote any field that contains the delimiter`,
+		"id,initial_score,risk_score\na,0\n":          `S.csv:2: the line has 2 fields, the header has 3: add the missing fields, or quote any field that contains a line break`,
 	} {
 		if got, err := ParseScores(File{"S.csv", []byte(file)}); err == nil || err.Error() != want {
 			t.Errorf("%q:\n got %v, %v\nwant %s", file, got, err, want)

@@ -355,8 +355,11 @@ func (r *Reader) checkDelimiter(cells []string) error {
 // the same count, including trailing empty fields. One wider row suggests that an unquoted
 // delimiter has shifted the row's values.
 func (r *Reader) checkWidth(record Record) error {
-	const remedy = "quote any field that contains the delimiter"
 	n, header := len(record.Cells), len(r.Header)
+	remedy := "quote any field that contains the delimiter"
+	if n < r.namedWidth {
+		remedy = "add the missing fields, or quote any field that contains a line break"
+	}
 	fits := n >= r.namedWidth && isEmpty(record.Cells[min(n, header):])
 	if fits && r.width == 0 {
 		r.width = n
