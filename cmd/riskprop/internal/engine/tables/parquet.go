@@ -24,7 +24,8 @@ import (
 type parquetFile struct {
 	file     *parquet.File
 	data     *io.SectionReader
-	uses     func(field int) bool
+	uses     func(field int) bool // the field must be readable
+	decodes  func(field int) bool // the field is used, or is decoded if possible
 	columns  []parquetColumn
 	fields   []int // indexes of the columns to decode
 	group    int   // index of the next row group
@@ -45,8 +46,8 @@ type parquetColumn struct {
 var errType = errors.New("lists, maps and other non-scalar types are not supported: export the column as text")
 
 func (t *Table) openParquet(name string, data *io.SectionReader, o Options) (err error) {
-	uses := func(field int) bool { return t.Uses(field) || slices.Contains(t.decoded, field) }
-	p := &parquetFile{data: data, uses: uses}
+	p := &parquetFile{data: data, uses: func(field int) bool { return t.Uses(field) }}
+	p.decodes = func(field int) bool { return t.Uses(field) || slices.Contains(t.decoded, field) }
 	if err := p.open(); err != nil {
 		return fmt.Errorf("%s: Parquet: %w", name, err)
 	}
@@ -139,10 +140,13 @@ func (p *parquetFile) readRow() (err error) {
 			if err != nil {
 				return damaged(err)
 			}
-			if value.Kind() >= parquet.ByteArray && len(value.ByteArray()) > tabular.MaxRow {
+			isLong := value.Kind() >= parquet.ByteArray && len(value.ByteArray()) > tabular.MaxRow
+			switch {
+			case isLong && p.uses(field):
 				return tabular.ErrLong
-			}
-			if !value.IsNull() {
+			case isLong:
+				fault = tabular.ErrLong
+			case !value.IsNull():
 				text = c.format(value)
 			}
 			if !utf8.ValidString(text) {
@@ -170,9 +174,12 @@ func (p *parquetFile) nextGroup() error {
 		for field := range p.columns {
 			p.fields = append(p.fields, field)
 		}
-		if slices.ContainsFunc(p.fields, p.uses) {
-			p.fields = slices.DeleteFunc(p.fields, func(field int) bool { return !p.uses(field) })
+		if slices.ContainsFunc(p.fields, p.decodes) {
+			p.fields = slices.DeleteFunc(p.fields, func(field int) bool { return !p.decodes(field) })
 		}
+		// The used fields come first, so that the others cannot exhaust their memory budget.
+		used := slices.DeleteFunc(slices.Clone(p.fields), func(field int) bool { return !p.uses(field) })
+		p.fields = append(used, slices.DeleteFunc(p.fields, p.uses)...)
 	}
 	group, chunks := p.file.RowGroups()[p.group], p.file.Metadata().RowGroups[p.group].Columns
 	p.group++
@@ -187,10 +194,10 @@ func (p *parquetFile) nextGroup() error {
 		}
 		chunk, meta := group.ColumnChunks()[c.leaf.Index()], &chunks[c.leaf.Index()].MetaData
 		c.fault = check.checkChunk(meta, c.leaf, p.rowsLeft)
-		if c.fault == errWideDeltas { // an error only if the column is used
-			continue
-		} else if c.fault != nil {
+		if c.fault != nil && c.fault != errWideDeltas && p.uses(field) {
 			return c.fault
+		} else if c.fault != nil { // the reader reports it with each row if the column is used
+			continue
 		}
 		if check.padded {
 			meta.TotalCompressedSize = math.MaxInt64 // the re-encoded page headers may be longer
