@@ -33,6 +33,7 @@ type Map struct {
 	Debits, Credits map[string]bool // extra upper-case values that mark debits and credits in the direction column
 	Only, Skip      []Condition     // a row is included if it matches all of Only and none of Skip
 	Reversals       []Condition     // a row that matches any of these reverses a payment
+	Ignore          []Condition     // values that say nothing against adding up their rows
 
 	Time  Time
 	Rates map[string]Rate // exchange rates by currency; nil for a single currency
@@ -120,7 +121,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	m := open(&document{file: file, limits: mapLimits}, data, []string{
 		"delimiter", "decimal", "encoding", "sheet", "header", "missing", "transactions", "accounts", "negative",
 		"direction", "reversals", "only", "skip", "time", "rates", "banks", "bank_zeros", "cash", "score",
-		"sources", "currency", "dismiss",
+		"sources", "currency", "dismiss", "ignore",
 	})
 	described := &Map{StripZeros: m.choice("bank_zeros", "keep", "strip") == "strip"}
 	if m.has("transactions") || !m.has("sources") {
@@ -279,7 +280,11 @@ func (m *yamlMap) mapBookings(described *Map) {
 	described.Only = m.conditions("only")
 	described.Skip = m.conditions("skip")
 	described.Reversals = m.conditions("reversals")
+	described.Ignore = m.conditions("ignore")
 }
+
+// FillIn is the placeholder for a value that a message or a draft cannot know.
+const FillIn = "FILL IN"
 
 // conditions reads an optional field that maps each column to a value or a list of values.
 func (m *yamlMap) conditions(key string) (all []Condition) {
@@ -298,6 +303,9 @@ func (m *yamlMap) conditions(key string) (all []Condition) {
 			text, ok := scalarText(node)
 			if !ok || text != "" { // "" matches an empty cell
 				text = table.scalar(column, node)
+			}
+			if text == FillIn {
+				table.refuse(column, "replace "+FillIn+" with values of that column")
 			}
 			c.Values = append(c.Values, FoldValue(text))
 		}

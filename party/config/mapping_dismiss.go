@@ -8,10 +8,7 @@ import (
 
 // Names of the findings that stop a conversion, unless a mapping lists them under "dismiss".
 const (
-	UnbookedRows       = "unbooked-rows"
-	ReversedRows       = "reversed-rows"
-	ReversalKinds      = "reversal-kinds"
-	MixedStatuses      = "mixed-statuses"
+	LostPayees         = "lost-payees"
 	OverlappingFiles   = "overlapping-files"
 	OverlappingSources = "overlapping-sources"
 	IdenticalRows      = "identical-rows"
@@ -28,12 +25,14 @@ func (m *yamlMap) dismissed() []string {
 		return nil
 	}
 	names := []string{
-		UnbookedRows, ReversedRows, ReversalKinds, MixedStatuses, OverlappingFiles, OverlappingSources, IdenticalRows,
+		LostPayees, OverlappingFiles, OverlappingSources, IdenticalRows,
 		CancelledVersions, OneDirection, CurrencyInName, MaskedIDs, CutOff,
 		"one-number-under-two-codes", "double-entry-books", "accounts-in-two-columns", "change-feeds", // table shapes
 	}
-	return m.texts("dismiss", len(names), func(name string) error {
-		if !slices.Contains(names, name) {
+	// Mappings of release 0.10.0 may have these names, which dismiss nothing.
+	retired := []string{"unbooked-rows", "reversed-rows", "reversal-kinds", "mixed-statuses"}
+	return m.texts("dismiss", len(names)+len(retired), func(name string) error {
+		if !slices.Contains(names, name) && !slices.Contains(retired, name) {
 			return errors.New("this must be one of " + strings.Join(names, ", "))
 		}
 		return nil

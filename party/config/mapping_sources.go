@@ -22,7 +22,7 @@ const (
 // formatKeys and rowKeys list the YAML keys read by mapFormat and mapRows, respectively.
 var (
 	formatKeys = []string{"delimiter", "decimal", "encoding", "sheet", "header", "missing"}
-	rowKeys    = []string{"transactions", "negative", "direction", "reversals", "only", "skip", "cash"}
+	rowKeys    = []string{"transactions", "negative", "direction", "reversals", "only", "skip", "ignore", "cash"}
 )
 
 // mapSources reads the "sources" list. Sources do not inherit the top-level layout, so top-level

@@ -32,7 +32,9 @@ type Alarm struct {
 	// Now is the number of lost reports.
 	Before, Now string
 
-	Figure string // what a Change has measured, such as "days covered", or a Doubt's name under "dismiss"
+	// Figure is what a Change has measured, such as "days covered", or a Doubt's name under
+	// "dismiss". It is empty for a Doubt about the values of a column, which has no such name.
+	Figure string
 	Cause  string // the likely cause of a Change, or the description of a Doubt
 	Abort  Abort  // how the attempt of a Key alarm ended
 

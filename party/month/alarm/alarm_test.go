@@ -22,6 +22,8 @@ var stored = map[string]Alarm{
 	"all rows count as credits; a --dry-run of that month shows the remedy; " +
 		"if the export is right, add dismiss: [one-direction] to the mapping": {
 		Kind: Doubt, Figure: "one-direction", Cause: "all rows count as credits"},
+	"rows count; a --dry-run of that month shows the columns, " +
+		"and the lines for the mapping that drop, net or ignore their values": {Kind: Doubt, Cause: "rows count"},
 	"the reported accounts in the labels fell from 12 to 3: " +
 		"lines are missing, or the word for a report has changed": NewFall(12, 3),
 	"the labels train no model: a spreadsheet seems to have dropped leading zeros or rounded the id " +

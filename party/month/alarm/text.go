@@ -16,6 +16,8 @@ const (
 		"likely cause: a corrected file lies beside the one that it replaces"
 	doubtText = "%s; a --dry-run of that month shows the remedy; " +
 		"if the export is right, add dismiss: [%s] to the mapping"
+	columnText = "%s; a --dry-run of that month shows the columns, " +
+		"and the lines for the mapping that drop, net or ignore their values"
 	fallText = "the reported accounts in the labels fell from %s to %s: " +
 		"lines are missing, or the word for a report has changed"
 	mangledText = "the labels train no model: a spreadsheet seems to have dropped leading zeros or rounded the id " +
@@ -36,6 +38,9 @@ func (a Alarm) String() string {
 	case Doubling:
 		return doublingText
 	case Doubt:
+		if a.Figure == "" {
+			return fmt.Sprintf(columnText, a.Cause)
+		}
 		return fmt.Sprintf(doubtText, a.Cause, a.Figure)
 	case Fall:
 		return fmt.Sprintf(fallText, a.Before, a.Now)
@@ -87,6 +92,9 @@ func parse(text string) Alarm {
 	if f := scanDoubt(text); f != nil {
 		return Alarm{Kind: Doubt, Cause: f[0], Figure: f[1]}
 	}
+	if f := scanColumn(text); f != nil {
+		return Alarm{Kind: Doubt, Cause: f[0]}
+	}
 	if f := scanFall(text); f != nil {
 		return Alarm{Kind: Fall, Before: f[0], Now: f[1]}
 	}
@@ -102,6 +110,7 @@ func parse(text string) Alarm {
 var (
 	scanAbort   = scanner(abortText)
 	scanChange  = scanner(changeText)
+	scanColumn  = scanner(columnText)
 	scanDoubt   = scanner(doubtText)
 	scanFall    = scanner(fallText)
 	scanMangled = scanner(mangledText)

@@ -61,6 +61,9 @@ func handleRequest(ctx context.Context, u *ui.UI, r export.Request) (reply expor
 	}
 	for _, d := range result.Doubts {
 		a := alarm.Alarm{Kind: alarm.Doubt, Figure: d.Kind, Cause: d.Summary}
+		if d.IsOfColumn {
+			a.Figure = ""
+		}
 		if d.Kind == config.OverlappingFiles && result.ExportedTwice {
 			a = alarm.Alarm{Kind: alarm.Doubling}
 		}

@@ -88,16 +88,13 @@ func TestDoubtsBecomeAlarms(t *testing.T) {
 2026-10-02,SECRET1,alice,SECRET**37,bob,2,SECRET storno,rejected,SECRET,D
 2026-10-03,SECRET1,alice,SECRET2,bob,4,sct,SECRET reversed,ACSC,I
 `
-	doubts := []string{
-		"change-feeds", config.UnbookedRows, config.ReversedRows, config.ReversalKinds, config.MixedStatuses,
-		config.MaskedIDs,
-	}
-	for _, dismissed := range []int{0, 1, len(doubts)} {
-		dir := t.TempDir()
-		text := mapping
-		if dismissed > 0 {
-			text += "dismiss: [" + strings.Join(doubts[:dismissed], ", ") + "]"
-		}
+	for settings, want := range map[string][]string{
+		"": {"change-feeds", "payment-kind", "payment-status", config.MaskedIDs},
+		"dismiss: [change-feeds, unbooked-rows, reversal-kinds]\nignore: {status: '*'}": {
+			"payment-kind", "payment-status", config.MaskedIDs},
+		"dismiss: [change-feeds, masked-ids]\nignore: {status: '*', TxSts: '*', kind: '*'}": nil,
+	} {
+		dir, text := t.TempDir(), mapping+settings
 		clitest.Check(t, os.WriteFile(filepath.Join(dir, "map.yaml"), []byte(text), 0o600))
 		clitest.Check(t, os.WriteFile(filepath.Join(dir, "p.csv"), []byte(table), 0o600))
 		reply, err := export.Prepare(t.Context(), "", export.Request{
@@ -110,15 +107,11 @@ func TestDoubtsBecomeAlarms(t *testing.T) {
 			t.Fatalf("%+v", reply)
 		}
 		totals := store.ReadTotals(filepath.Join(dir, "out/bob"))
-		var alarms, caveats []string
-		for _, a := range reply.Alarms.OfKind(alarm.Doubt) {
-			alarms = append(alarms, a.Figure)
-		}
+		var caveats []string
 		for _, c := range totals.Caveats {
 			caveats = append(caveats, c.Kind)
 		}
-		want := doubts[dismissed:]
-		if len(reply.Alarms) != len(want) || !slices.Equal(alarms, want) || !slices.Equal(caveats, want) {
+		if len(reply.Alarms) != len(want) || len(reply.Alarms.OfKind(alarm.Doubt)) != len(want) || !slices.Equal(caveats, want) {
 			t.Errorf("alarms %q and caveats %q, want %q", reply.Alarms.Texts(), caveats, want)
 		}
 		if text := fmt.Sprint(reply.Alarms.Texts(), totals.Caveats); strings.Contains(text, "SECRET") {

@@ -34,7 +34,7 @@ type Options struct {
 	Bank        config.Name  `placeholder:"NAME" help:"Bank that the files belong to. Omit it for a pooled file of several banks."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. The largest are chosen; if the data name no banks, accounts are split among this many."`
 	Scores      []string     `placeholder:"FILE" sep:"none" help:"Where the risk starts: a table of accounts with a score from 0 to 1, or a list of suspects' ids."`
-	ScoreColumn string       `placeholder:"NAME" help:"The column of --scores that marks the suspects or has the scores, or none if every listed account is a suspect."`
+	ScoreColumn string       `placeholder:"NAME" help:"The column of --scores that marks the suspects or has the scores, NAME=VALUE,... to choose rows by their values, or none if every listed account is a suspect."`
 	Learn       bool         `help:"With a list of suspects in --scores: train each bank's model on its suspects, and give the other accounts the model's scores."`
 	Days        bool         `help:"Aggregate payments by day instead of by period. Adds the columns day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`

@@ -110,8 +110,11 @@ func reportAtZero(u *ui.UI, list *convert.ScoreList, trained models) {
 	if trained.count() > 0 {
 		state = "at 0 for training, so they are not suspects"
 	}
-	u.Say("The column %s leaves %d of %s %s.",
-		list.Column, list.AtZero, human.Count(list.Matched, "matched account"), state)
+	subject := "The column " + list.Column
+	if list.Chooser != "" {
+		subject = "With the rows chosen by " + list.Chooser + ", the list"
+	}
+	u.Say("%s leaves %d of %s %s.", subject, list.AtZero, human.Count(list.Matched, "matched account"), state)
 }
 
 // reportLeftOut prints the number of rows skipped for each reason, and returns the counts by JSON

@@ -125,6 +125,7 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	fallback := cmp.Or(r.row.layout.Currency, r.mapping.Currency)
 	stated, header := cmp.Or(d.cell, fallback), currencyIn(r.row.Header[r.row.Fields[d.column]])
 	name := cmp.Or(stated, header, d.sign)
+	r.row.layout.statesCurrency = r.row.layout.statesCurrency || name != "" || r.row.has(columns.Currency)
 	disputed := cell.IsCurrency(name) && !tabular.SameCurrency(header, name)
 	r.currencies.disputed = r.currencies.disputed || disputed
 	converts := r.mapping.Rates != nil && r.currencies.listedRate(name) != config.OneRate

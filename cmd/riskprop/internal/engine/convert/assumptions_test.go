@@ -43,6 +43,6 @@ func TestStatusFlags(t *testing.T) {
 			t.Errorf("%s: %s", c.column, o.stderr)
 		}
 		o = prepare(t, lines("version: 1 / transactions: {source: from, destination: to, amount: amount}"), table)
-		o.wantDoubts(t, "unbooked-rows", `t1.csv:3 ("`+c.column)
+		o.wantDoubts(t, "payment-status", `t1.csv:3: the column "`+c.column)
 	}
 }

@@ -66,7 +66,8 @@ func TestIdentifierSpellings(t *testing.T) {
 	runExamples(t, withBanks+" / "+bics, "f,fb,t,tb,x", []example{
 		{name: "IBANs", rows: "1,,NL02 BBBB 0000 0000 02,,1 / 1,,nl02bbbb0000000002,NOTPROVIDED,2", want: "1,a," + nlB +
 			",b,3,0,"},
-		{name: "no account", rows: "2,,N/A,,1 / n/a,,1,,1 / NOTPROVIDED,BBBBNL2A,1,,1", want: fromNobody},
+		{name: "no account", rows: "2,,N/A,,1 / n/a,,1,,1 / NOTPROVIDED,BBBBNL2A,1,,1", want: fromNobody,
+			doubts: "lost-payees"},
 		{name: "no bank", rows: "1,,2,unknown,1", want: "1,a,2,(outside),1,0,", warning: `"2"`},
 		{name: "masked IBAN", rows: nlA + ",,NL02BBBB***2,,1", want: nlA + ",a,NL02BBBB***2,a,1,0,", warning: "***",
 			doubts: "masked-ids", problem: "***"},

@@ -285,7 +285,6 @@ func (p *paymentParser) fork() *paymentParser {
 	f.times.row = row
 	f.times.clock = new(cell.NewClock(p.times.clock.Time))
 	f.hasher.joined = nil
-	f.reversed = make(cellCache)
 	return f
 }
 

@@ -110,12 +110,14 @@ func TestConcurrentParsingMatchesSerial(t *testing.T) {
 				return o
 			}
 			mapping := lines(common + c.mapping)
-			doubts := compare(mapping).doubts()
-			for _, want := range []string{"unbooked-rows", "mixed-statuses", "masked-ids"} {
+			first := compare(mapping)
+			doubts := first.doubts()
+			for _, want := range []string{"payment-status", "masked-ids"} {
 				if !c.refused && !strings.Contains(doubts, want) {
 					t.Errorf("the doubts are %q, want %s among them", doubts, want)
 				}
 			}
+			mapping += ignoreAdvice.FindString(first.said()) + "\n"
 			if o := compare(mapping + dismiss(strings.Join(doubtKinds, ", "))); (o.err != nil) != c.refused {
 				t.Error(o.said())
 			}

@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"cmp"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
@@ -16,7 +15,7 @@ type booker struct {
 	branches *branchTable
 	kinds    *kindTable
 	findings *findings
-	statuses []statusField
+	surveyed []surveyedField
 	checker  duplicateChecker
 
 	needsScores bool // each account that receives money must have a score in a customer list
@@ -37,7 +36,10 @@ func (b *booker) book(r *parsedRow) {
 	movesMoney := p.amount != 0 && p.source != p.destination
 	affectsSums := movesMoney && (window.covers(p.day) || (isReversal && !window.before(p.day)))
 	// A repeated id may have another status than the row that is counted.
-	b.recordStatus(r, affectsSums && !isReversal && !r.paidOut && p.destination != 0)
+	counts := affectsSums && !isReversal && !r.paidOut && p.destination != 0
+	for _, column := range b.surveyed {
+		column.add(b.row, &p, counts)
+	}
 	if b.checker.isRepeat(r) {
 		b.journal.totals.addRow(outcomeRepeated, p.amount)
 		return
@@ -55,6 +57,9 @@ func (b *booker) book(r *parsedRow) {
 	if affectsSums {
 		b.checker.addToDay(r)
 	}
+	if affectsSums && !isReversal {
+		b.recordPayee(p)
+	}
 	// Add p even if it is outside the date range, since a reversal may match it.
 	b.journal.add(b.row, p)
 }
@@ -62,9 +67,6 @@ func (b *booker) book(r *parsedRow) {
 // recordIncluded updates the diagnostics for the kind and payee of p, a payment that is included in
 // scoring.
 func (b *booker) recordIncluded(p payment) {
-	if b.kinds.list[p.kind].suspect {
-		b.findings.unmarkedReversals.addValue(b.row, b.kinds.list[p.kind].name)
-	}
 	if a := &b.accounts.list[p.destination]; b.needsScores && a.line == 0 {
 		a.line = uint32(b.row.Line)
 	}
@@ -72,24 +74,6 @@ func (b *booker) recordIncluded(p payment) {
 		k.withoutPayer++
 	} else if p.source == 0 && !k.cashIn && !strings.EqualFold(k.name, "cash") {
 		k.takenAsCash++
-	}
-}
-
-// recordStatus updates the findings about r's status. included says that such a row is scored.
-func (b *booker) recordStatus(r *parsedRow, included bool) {
-	if isReversal := r.flags&reverses != 0; included || isReversal {
-		for _, column := range b.statuses {
-			column.add(b.row, isReversal)
-		}
-	}
-	switch status := cmp.Or(r.unbooked, r.reversed); {
-	case status == 0:
-	case !included:
-		b.findings.uncounted.addValue(b.row, status.describe(b.row))
-	case r.unbooked != 0:
-		b.findings.unbooked.addValue(b.row, status.describe(b.row))
-	default:
-		b.findings.reversedStatus.addValue(b.row, status.describe(b.row))
 	}
 }
 

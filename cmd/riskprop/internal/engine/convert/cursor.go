@@ -26,16 +26,16 @@ type cursor struct {
 	*tables.Table
 	columns.Binding
 	layout *layout
-	status []int     // fields that may hold a payment status
-	used   []int     // fields that are mapped or inspected for warnings
-	blanks cellCache // results of isMissingMark
+	topics []cell.Column // interpretation of each field of a table of payments
+	status []int         // fields that are named as a status, or that the mapping filters by
+	used   []int         // fields in which two rows must agree to be identical
+	blanks cellCache     // results of isMissingMark
 
 	isScoreList bool // the table is [Job.Scores]
 
 	// network.watch sets these fields in order to inspect columns beyond the mapped ones.
 	shapes *sniff.Detector
 	codes  [columns.FirstCondition][]sniff.CodeField // possible branch code fields for each account column
-	flags  []cell.StatusFlag
 
 	problems *ledger.Problems
 	failed   bool // the current row is invalid, or a fork left it to the main parser
@@ -48,19 +48,15 @@ type cursor struct {
 func (c *cursor) selectFields() {
 	c.Use(c.Fields...)
 	if c.IsList {
-		c.used = c.Fields
 		c.Keys(c.Fields[columns.ListID])
 		return
 	}
 	conditions := c.Fields[columns.FirstCondition:]
 	for field, name := range c.Header {
-		if cell.IsStatusHeader(name) || field == c.Fields[columns.Kind] || slices.Contains(conditions, field) {
+		c.topics = append(c.topics, cell.ColumnNamed(name))
+		if c.topics[field].IsNamed() || field == c.Fields[columns.Kind] || slices.Contains(conditions, field) {
 			c.status = append(c.status, field)
 		}
-	}
-	c.used = slices.Concat(c.Fields, c.status)
-	if c.Format == tables.Parquet { // Parquet decodes only requested fields, so add the status fields
-		c.Use(c.used...)
 	}
 	c.Keys(c.Fields[columns.Source], c.Fields[columns.Destination],
 		c.Fields[columns.Account], c.Fields[columns.Counterparty])
@@ -97,13 +93,11 @@ func withRemedy(err error) error {
 	return err
 }
 
-// begin prepares to parse a new row. It resets c.failed, and clears NULL cells and unused partition
-// columns (columns derived from key=value folders in the file's path).
+// begin prepares to parse a new row. It resets c.failed, and clears NULL cells.
 func (c *cursor) begin() {
 	c.failed = false
-	// An unused partition column, such as a load date, would make duplicate rows look different.
 	for i, text := range c.Row {
-		if isNull(text) || (i >= len(c.Reader.Header) && !slices.Contains(c.used, i)) {
+		if isNull(text) {
 			c.Row[i] = ""
 		}
 	}

@@ -8,11 +8,13 @@ import (
 	"riskprop/party/store"
 )
 
-// Doubt is a finding which means that the sums are wrong, unless the user dismisses it.
+// Doubt is a finding which means that the sums are wrong, unless the user rejects it.
 type Doubt struct {
-	Kind    string // the name under "dismiss" in the mapping
+	Kind    string // its name, which "dismiss" lists unless IsOfColumn is set
 	Summary string // what was found; the same for all exports, so it names no account
 	Detail  string // where it was found, and the remedy if it is true; may quote any value
+
+	IsOfColumn bool // the finding is about the values of a column, which "ignore" lists
 
 	caveat string // the message for the report, which quotes no value
 }
@@ -23,12 +25,18 @@ func (d Doubt) text(isPreset bool) string {
 	if isPreset {
 		mapping = "a mapping from riskprop prepare --suggest, and use that instead of --from"
 	}
+	if d.IsOfColumn && isPreset {
+		return fmt.Sprintf("%s: %s; write that in %s", d.Summary, d.Detail, mapping)
+	}
+	if d.IsOfColumn {
+		return d.Summary + ": " + d.Detail
+	}
 	return fmt.Sprintf("%s: %s; if the export is right, add dismiss: [%s] to %s", d.Summary, d.Detail, d.Kind, mapping)
 }
 
 // doubt records a doubt unless the mapping dismisses its kind.
 func (n *network) doubt(kind, summary, detail string) {
-	n.addDoubt(Doubt{kind, summary, detail, summary})
+	n.addDoubt(Doubt{Kind: kind, Summary: summary, Detail: detail, caveat: summary})
 }
 
 func (n *network) addDoubt(d Doubt) {
@@ -50,16 +58,9 @@ func (n *network) doubtRows(kind, summary string, rows tally, remedy string) {
 func (n *network) findDoubts(banks []uint32) {
 	f := n.findings
 	n.doubtShapes()
-	n.doubtRows(config.UnbookedRows, "rows count although their status says that they were not booked", f.unbooked,
-		"list that status under skip")
-	n.doubtRows(config.ReversedRows, "rows count although their status says that they were reversed", f.reversedStatus,
-		"list that status under skip, or under reversals if they undo other rows")
-	n.doubtRows(config.ReversalKinds, "rows count as payments although their kind suggests a reversal",
-		f.unmarkedReversals, "list that kind under reversals")
 	for _, l := range n.layouts {
-		for _, column := range l.statuses {
-			n.doubtStatuses(column, n.ofSource(l))
-		}
+		n.doubtColumns(l)
+		n.doubtPayees(l)
 		if l.hasOnlyUnstatedCredits() {
 			n.doubt(config.OneDirection, "all rows count as credits", "map the column"+n.ofSource(l)+
 				" that tells debits from credits as transactions.direction, "+

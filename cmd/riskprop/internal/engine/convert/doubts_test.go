@@ -17,7 +17,7 @@ import (
 // doubtKinds lists every name that a mapping can dismiss. The names are spelled out, since users
 // have them in their mappings.
 var doubtKinds = []string{
-	"unbooked-rows", "reversed-rows", "reversal-kinds", "mixed-statuses", "overlapping-files", "overlapping-sources",
+	"lost-payees", "overlapping-files", "overlapping-sources",
 	"identical-rows", "cancelled-versions", "one-direction", "currency-in-name", "masked-ids", "cut-off",
 	"one-number-under-two-codes", "double-entry-books", "accounts-in-two-columns", "change-feeds",
 }
@@ -40,15 +40,43 @@ func numbered(format string, n int) string {
 	return string(text)
 }
 
-var dismissAdvice = regexp.MustCompile(`dismiss: \[(.*?)\]`)
+var (
+	dismissAdvice = regexp.MustCompile(`dismiss: \[(.*?)\]`)
+	ignoreAdvice  = regexp.MustCompile(`ignore: \{.*\]\}`)
 
-// doubts returns the names that the messages advise to dismiss, separated by commas.
+	// columnDoubts gives the kind of each doubt about a column by a part of its summary.
+	columnDoubts = map[string]string{
+		"may not be booked": "payment-status", "may undo other": "payment-kind", "several currencies:": "payment-currency",
+	}
+)
+
+// doubts returns the kinds of the doubts in the messages, separated by commas.
 func (o outcome) doubts() string {
+	var kinds []string
+	for line := range strings.Lines(o.said()) {
+		if match := dismissAdvice.FindStringSubmatch(line); match != nil {
+			kinds = append(kinds, match[1])
+		}
+		for summary, kind := range columnDoubts {
+			if strings.Contains(line, summary) {
+				kinds = append(kinds, kind)
+			}
+		}
+	}
+	return strings.Join(kinds, ", ")
+}
+
+// waysOut returns the lines that the messages offer for an export that is right.
+func (o outcome) waysOut() string {
 	var kinds []string
 	for _, match := range dismissAdvice.FindAllStringSubmatch(o.said(), -1) {
 		kinds = append(kinds, match[1])
 	}
-	return strings.Join(kinds, ", ")
+	text := ignoreAdvice.FindString(o.said()) + "\n"
+	if kinds != nil {
+		text += dismiss(strings.Join(kinds, ", "))
+	}
+	return text
 }
 
 // wantDoubts checks that prepare failed with exactly the given doubts, and that a message contains
@@ -145,17 +173,20 @@ func TestEachDoubt(t *testing.T) {
 		corrected    files   // export that follows the advice
 		wrong, right float64 // sums if the doubt is dismissed, and if the advice is followed
 	}{
-		{kind: "unbooked-rows", mapping: plain, advice: "skip", settled: plain + " / skip: {failed: yes}",
+		{kind: "payment-status", mapping: plain, advice: "skip", settled: plain + " / skip: {failed: yes}",
 			files: files{"a": h + ",failed / 1,2,5,1.10.26,no / 1,2,900,2.10.26,yes"}, wrong: 905, right: 5},
-		{kind: "reversed-rows", mapping: plain + " / only: {status: [ok, reversal]}", advice: "reversals",
+		{kind: "payment-status", mapping: plain + " / only: {status: [ok, reversal]}", advice: "reversals",
 			settled: plain + " / reversals: {status: reversal}",
 			files:   files{"a": h + ",status / 1,2,5,1.10.26,ok / 1,2,2,2.10.26,reversal"}, wrong: 7, right: 3},
-		{kind: "reversal-kinds", mapping: octoberMap + ", kind: k} / reversals: {k: return}", advice: `"Storno"`,
+		{kind: "payment-kind", mapping: octoberMap + ", kind: k} / reversals: {k: return}", advice: `"Storno"`,
 			settled: octoberMap + ", kind: k} / reversals: {k: [return, Storno]}",
 			files:   files{"a": h + ",k / 1,2,5,1.10.26,rent / 1,2,2,2.10.26,Storno"}, wrong: 7, right: 3},
-		{kind: "mixed-statuses", mapping: plain, advice: "only: {status: [ok]}",
-			settled: plain + " / only: {status: [ok]}",
-			files:   files{"a": h + ",status / 1,2,5,1.10.26,ok / 1,2,900,2.10.26,voided"}, wrong: 905, right: 5},
+		{kind: "payment-currency", mapping: plain, advice: "transactions.currency",
+			settled: octoberMap + ", currency: ccy} / rates: {978: 1, 392: 0.01}",
+			files:   files{"a": h + ",ccy / 1,2,5,1.10.26,978 / 1,2,900,2.10.26,392"}, wrong: 905, right: 14},
+		{kind: "lost-payees", mapping: plain, advice: `"t"`, wrong: 5, right: 12,
+			files:     files{"a": h + " / 1,2,5,1.10.26 / 1,,7,2.10.26"},
+			corrected: files{"a": h + " / 1,2,5,1.10.26 / 1,3,7,2.10.26"}},
 		{kind: "overlapping-files", mapping: plain, advice: "transactions.id", settled: withID, wrong: 27, right: 20,
 			files: files{"a": h + ",id,load" + numbered(" / 1,2,1,%d.10.26,T%[1]d,a", 13) + " / 1,2,7,14.10.26,U,a",
 				"b": h + ",id,load / 1,2,7,14.10.26,U,b"}},
@@ -189,10 +220,11 @@ func TestEachDoubt(t *testing.T) {
 	} {
 		t.Run(c.kind, func(t *testing.T) {
 			mapping := lines(c.mapping)
-			c.prepare(t, mapping).wantDoubts(t, c.kind, c.advice)
+			refused := c.prepare(t, mapping)
+			refused.wantDoubts(t, c.kind, c.advice)
 			c.prepare(t, mapping+dismissAllBut(c.kind)).wantDoubts(t, c.kind, c.advice)
 
-			o := c.prepare(t, mapping+dismiss(c.kind))
+			o := c.prepare(t, mapping+refused.waysOut())
 			o.wantSum(t, c.wrong)
 			o.wantNoDataWarning(t)
 			if caveats := checkKept(t, "out/a").Caveats; caveats != nil {
@@ -276,13 +308,13 @@ func TestAllDoubtsInOneRun(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", lines(octoberMap+", kind: k}"))
 	table := octoberHeader + ",k,status / 1,2,5,1.10.26,,ok / 1,**37,7,1.10.26,storno,rejected"
-	const doubts = "unbooked-rows, reversal-kinds, mixed-statuses, overlapping-files, masked-ids"
+	const doubts = "payment-kind, payment-status, overlapping-files, masked-ids"
 	write(t, "a.csv", lines(table))
 	write(t, "b.csv", lines(table))
-	write(t, "list.csv", lines("account,cleared / 1,no"))
+	write(t, "list.csv", lines("account,reported / 1,no"))
 	options := Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Scores: []string{"list.csv"},
 		Files: []string{"a.csv", "b.csv"}}
-	runWith(t, options).wantDoubts(t, doubts, `list.csv:1: the columns "cleared"`)
+	runWith(t, options).wantDoubts(t, doubts, `list.csv:1: the columns "reported"`)
 
 	// Only the first invalid rows are shown, but they displace no doubt.
 	write(t, "b.csv", lines(table+strings.Repeat(" / 1,2,x,1.10.26,,ok", 30)))

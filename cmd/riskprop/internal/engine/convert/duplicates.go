@@ -89,8 +89,8 @@ func (h *rowHasher) identify(row *cursor) identity {
 		}
 	}
 	joined := h.joined[:0]
-	for _, text := range row.Row {
-		joined = append(append(joined, text...), 0)
+	for _, field := range row.used {
+		joined = append(append(joined, row.Row[field]...), 0)
 	}
 	h.joined = joined
 	hash := maphash.Bytes(h.rowSeed, joined)

@@ -28,8 +28,9 @@ func TestDamagedIDs(t *testing.T) {
 		{name: "0", rows: "1,a,0,,5", want: "1,a,0,a,5,0,", warning: "under missing"},
 		{name: "000", rows: "000,b,1,a,5", want: "000,b,1,a,5,0,", warning: "under missing"},
 		{name: "-1", rows: "1,a,-1,,5", want: "1,a,'-1,a,5,0,", warning: "under missing"},
-		{name: "0 is listed", mapping: "missing: [0]", rows: "1,a,0,,5 / 1,a,0.0,,5 / 1,a,2,a,3", want: "1,a,2,a,3,0,"},
-		{name: "escaped null", rows: `1,a,\\N,\\N,5 / 1,a,2,a,3`, want: "1,a,2,a,3,0,"},
+		{name: "0 is listed", mapping: "missing: [0]", rows: "1,a,0,,5 / 1,a,0.0,,5 / 1,a,2,a,3", want: "1,a,2,a,3,0,",
+			doubts: "lost-payees"},
+		{name: "escaped null", rows: `1,a,\\N,\\N,5 / 1,a,2,a,3`, want: "1,a,2,a,3,0,", doubts: "lost-payees"},
 	})
 }
 
@@ -98,8 +99,8 @@ func TestUnixTimesHaveNoTimeOfDay(t *testing.T) {
 func TestStatusColumns(t *testing.T) {
 	runExamples(t, "transactions: {source: f, destination: t, amount: x}", "f,t,x,Costs,acct_status,TxSts", []example{
 		{name: "the second", rows: "1,2,3,,open,RJCT", want: "1,a,2,a,3,0,",
-			doubts: "unbooked-rows", problem: `t1.csv:2 ("TxSts: RJCT")`},
-		{name: "no status", rows: "1,2,3,pending,open,ACSC", want: "1,a,2,a,3,0,"},
+			doubts: "payment-status", problem: `t1.csv:2: the column "TxSts"`},
+		{name: "no status", rows: "1,2,3,low,pending,ACSC", want: "1,a,2,a,3,0,"},
 	})
 }
 

@@ -15,9 +15,7 @@ func (p *paymentParser) classify() (included, reversal bool) {
 	column := columns.FirstCondition
 	met := func(list []config.Condition) (count int) {
 		for _, c := range list {
-			text := config.FoldValue(p.row.text(column))
-			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) ||
-				slices.Contains(c.Values, cell.AsWhole(text)) {
+			if matchesAny(c.Values, config.FoldValue(p.row.text(column))) {
 				count++
 			}
 			column++
@@ -28,51 +26,20 @@ func (p *paymentParser) classify() (included, reversal bool) {
 	if met(m.Only) < len(m.Only) || met(m.Skip) > 0 {
 		return false, false
 	}
-	reversal = met(m.Reversals) > 0
-	if !reversal {
-		p.parsed.unbooked = p.unbookedStatus()
-	}
-	return true, reversal
-}
-
-// marker identifies the field that says something about a row. It is the field's index plus one, so
-// that the zero value means that no field does.
-type marker uint16
-
-// describe returns the name and the value of the field in the current row.
-func (m marker) describe(row *cursor) string { return row.Header[m-1] + ": " + row.Row[m-1] }
-
-// unbookedStatus returns the status or flag column that marks the current row as not booked.
-func (p *paymentParser) unbookedStatus() marker {
-	for _, field := range p.row.status {
-		if cell.IsUnbooked(p.row.Row[field]) {
-			return marker(field + 1)
-		}
-	}
-	for _, flag := range p.row.flags {
-		if flag.Marks(p.row.Row[flag.Field]) {
-			return marker(flag.Field + 1)
-		}
-	}
-	return 0
-}
-
-// reversedStatus returns the status column that says that the current row was reversed or returned.
-// Such a row may be either the payment or its reversal.
-func (p *paymentParser) reversedStatus() marker {
-	for _, field := range p.row.status {
-		isKind := field == p.row.Fields[columns.Kind] // kinds have a check of their own
-		if !isKind && p.reversed.get(p.row.Row[field], cell.IsReversal) {
-			return marker(field + 1)
-		}
-	}
-	return 0
+	return true, met(m.Reversals) > 0
 }
 
 // isPending reports whether a status or flag column marks the current row as pending.
 func (c *cursor) isPending() bool {
-	return slices.ContainsFunc(c.status, func(field int) bool { return cell.IsPending(c.Row[field]) }) ||
-		slices.ContainsFunc(c.flags, func(f cell.StatusFlag) bool { return f.Pending && f.Marks(c.Row[f.Field]) })
+	return slices.ContainsFunc(c.status, func(field int) bool {
+		return c.topics[field].Meaning(c.Row[field]) == cell.Pending || cell.MeaningOf(c.Row[field]) == cell.Pending
+	})
+}
+
+// matchesAny reports whether text, which config.FoldValue has normalized, matches one of patterns.
+func matchesAny(patterns []string, text string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return matches(pattern, text) }) ||
+		slices.Contains(patterns, cell.AsWhole(text))
 }
 
 // matches reports whether text matches pattern, in which * is a wildcard. Empty text matches only

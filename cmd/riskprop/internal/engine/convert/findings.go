@@ -13,10 +13,10 @@ type findings struct {
 	withoutHolder, returns, undirected, unlistedD      tally
 	cashWithoutAccount, cashWithoutIBAN                tally
 	droppedPayers, droppedPayees                       tally // counterparties ignored in cash rows
-	unbooked, unmarkedReversals, unconverted           tally
+	unconverted                                        tally
 	movedToUTC, unreadZone, groupedIDs                 tally
-	reversedStatus, twinIDs, mixedCaseIDs              tally
-	similarBanks, roundedAway, uncounted               tally
+	twinIDs, mixedCaseIDs                              tally
+	similarBanks, roundedAway                          tally
 
 	masked map[string]string // where each masked account id first occurs, for a message
 

@@ -40,7 +40,7 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 	} {
 		rows := lines(table(c[0], "Pending", c[1])) // the draft has no filter, so the pending row counts
 		prepare(t, suggestFor(t, rows).stdout, rows).
-			wantDoubts(t, "unbooked-rows, mixed-statuses", `t1.csv:2 ("`+c[0]+`: Pending")`)
+			wantDoubts(t, "payment-status", `t1.csv:2: the column "`+c[0])
 	}
 	prepareDraft(t, table("status,processing_status", "booked,completed", "rejected,completed"))
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,5,0,\n")

@@ -6,7 +6,7 @@ const maxKinds = 10_000
 // kind is a transaction type, such as a transfer or cash deposit.
 type kind struct {
 	name            string
-	suspect         bool // name suggests a reversal, but the mapping has no reversal conditions
+	mayReverse      bool // the name may mean a reversal
 	cashIn, cashOut bool
 	// These fields count rows that have no payer. withoutPayer counts the rows treated as income.
 	// takenAsCash counts the rows treated as cash because cash.in is unset.

@@ -2,6 +2,7 @@ package convert_test
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,9 +38,7 @@ func (o outcome) wantScores(t *testing.T, k1, k2 float64) {
 // Each list is refused with the name of a column, and "none" then makes both accounts suspects.
 func TestUndecidedLists(t *testing.T) {
 	for list, column := range map[string]string{
-		"account,cleared / K1,1 / K2,1":                       "cleared",
 		"account,reason / K1,mule / K2,scam":                  "reason",
-		"account,active,name / K1,0,Smith / K2,1,Jones":       "active",
 		"account,fraud_cases,age / K1,0,3 / K2,2,4":           "fraud_cases",
 		"account,label,age / K1,smurf,3 / K2,mule,4":          "label",
 		"account,reported,age / K1,2026-01-03,3 / K2,,4":      "reported",
@@ -49,11 +48,9 @@ func TestUndecidedLists(t *testing.T) {
 		"account,outcome_id / K1,10 / K2,20":                  "outcome_id",
 		"account,valid / K1,0 / K2,1":                         "valid",
 		"account,valid / K1,1 / K2,1":                         "valid",
-		"account,is_fraud,is_mule / K1,1,1 / K2,1,1":          "is_mule",
 		"probability,account / 0,K1 / 0.25,K2":                "probability",
 		"fraud_confirmed,account / 0,K1 / 1,K2":               "fraud_confirmed",
 		"account,name,address,note / K1,a,x,no / K2,c,y,":     "note",
-		"account,Cleared by bank / K1,no / K2,yes":            "Cleared by bank",
 		"account,case_no / K1,501 / K2,no":                    "case_no",
 		"account,date / K1,2026-01-03 / K2,no":                "date",
 		"account,date / K1,2026-01-03 / K2,2026-01-04 closed": "date",
@@ -65,6 +62,21 @@ func TestUndecidedLists(t *testing.T) {
 		"K1,yes / K2,no":                                      "column 2",
 		"K1,1,yes / K2,1,no":                                  "column 3",
 		"K1,2026-01-03, / K2,2026-01-04,no":                   "column 3",
+
+		// Constant text may be a yes, a no or a status. One row does not show that it is constant.
+		"account,reported / K1,yes / K2,Yes":        "reported",
+		"account,zweryfikowany / K1,tak / K2,tak":   "zweryfikowany",
+		"account,reported / K1,no / K2,no":          "reported",
+		"account,state / K1,closed / K2,closed":     "state",
+		"account,stage / K1,Rejected / K2,Rejected": "stage",
+		"account,decision / K1,keep / K2,keep":      "decision",
+		"account,reason / K1,mule / K2,":            "reason",
+		// Different texts are harmless only in five rows, and if none says no or is an account.
+		"account,note / K1,a1 / K2,b1 / K1,c1 / K2,d1":                 "note",
+		"account,note / K1,a1 / K2,b1 / K1,c1 / K2,d1 / K1,a1":         "note",
+		"account,note / K1,a1 / K2,b1 / K1,c1 / K2,d1 / K1,no":         "note",
+		"account,note / K1,a1 / K2,b1 / K1,c1 / K2,d1 / K1,not a mule": "note",
+		"account,other / K1,a1 / K2,b1 / K1,c1 / K2,d1 / K1,K2":        "other",
 
 		// Codes for yes and no are not keys, although the name ends like one.
 		"account,fraud_yes_no / K1,1 / K2,2 / K1,1": "fraud_yes_no",
@@ -91,6 +103,9 @@ func TestHarmlessListColumns(t *testing.T) {
 		"Date;Account;Name;ADDRESS / 03.01.2026 10:15;K2;Jones;No",
 		"account,opened,seen / K2,3 Jan 2026,2026-01-03T10:00:00+01:00",
 		"account,note, / K2,,",
+		"account,source,reason / K2,FIU,mule / K2,fiu,mule",
+		"account,Customer Name,case" + numbered(" / K2,Released Motors %d,C-%[1]d", 5),
+		"account,score,cleared balance,note / K2,1,12.50,not cleared / K1,0,3.00,false positive",
 		"case_no,account / 501,K2",
 		",account / 0,K2",
 		"K2,2026-01-03",
@@ -128,6 +143,20 @@ func TestScoreColumnOverrides(t *testing.T) {
 		{"no,K1 / yes,K2", "column 1", 0, 1},
 		{"account,Verd\xe4chtig / K1,nein / K2,ja", "column 2", 0, 1},
 		{"account,score / K1,no / K2,yes", "score", 0, 1},
+		{"account,a=b / K1,no / K2,yes", "a=b", 0, 1},
+
+		{"account,status / K1,Removed / K2,Active", "Status=active", 0, 1},
+		{"account,status / K1,New / K2,Open", "status=New, Open", 1, 1},
+		{"account,status / K1,Closed / K2,\"Filed, late\"", "status=filed*", 0, 1},
+		{"account,status / K1,Removed / K2, / K1,Active", "status=Active,", 1, 1},
+		{"account,delisted_on / K1,2026-01-03 / K2,n/a", "delisted_on=", 0, 1},
+		{"account,cleared / K1,1 / K2,0.0", "cleared=0", 0, 1},
+		{"account,score,status / K1,0.9,Cleared / K2,0.25,Open", "status=Open", 0, 0.25},
+		{"account,score,status / K1,,Cleared / K2,0.9,Cleared / K2,0.25,Open / K2,1,Old", "status=Open", 0, 0.25},
+		{"account,suspect,status / K1,0,Open / K2,1,Open", "status=Open", 0, 1},
+		{"account,status,removed_on / K1,Removed,2026-01-03 / K2,Active,", "status=Active", 0, 1},
+		{"K1,gone / K2,here", "column 2=here", 0, 1},
+
 		{"account,score / K1,0 / K2,95", "none", 1, 1},
 		{"account,suspect / K1,0 / K2,1", "none", 1, 1},
 		{"K1,0 / K2,0.5", "none", 1, 1},
@@ -146,10 +175,57 @@ func TestInvalidScoreColumn(t *testing.T) {
 		{"account,x / K1,1 / K2,95", "x", "list.csv:3"},
 		{"account,x / K1, / K2,", "x", "empty"},
 		{"K1 / K2", "column 1", "account ids"},
+		{"account,x / K1,a / K2,b", "y=a", `"account", "x"`},
+		{"account,x / K1,a / K2,b", "x=c", `"a" (1), "b" (1)`},
+		{"account,x,cleared / K1,a,no / K2,a,yes", "x=a", `list.csv:3`},
+		{"account,is_fraud,is_mule / K1,1,1 / K2,1,1", "", "--score-column"},
 	} {
 		withColumn(t, lines(c.list), c.column).wantProblem(t, c.problem)
 	}
 	runWith(t, Options{Map: "map.yaml", Out: "out", ScoreColumn: "x"}).wantProblem(t, "--scores")
+}
+
+// In each list, K1 is cleared. No message may advise "none", which would make it a suspect.
+func TestClearedAccountsStopAList(t *testing.T) {
+	for _, c := range []struct{ list, given, choice string }{
+		{"account,cleared / K1,1 / K2,0", "", "cleared=0"},
+		{"account,cleared / K1,1 / K2,0", "cleared", "cleared=0"},
+		{"account,Cleared by bank / K1,yes / K2,no", "", "Cleared by bank=no"},
+		{"account,delisted_on / K1,2026-01-03 / K2,", "", "delisted_on="},
+		{"account,active,name / K1,0,Smith / K2,1,Jones", "", "active=1"},
+		{"account,reason,status / K1,mule,Removed / K2,scam,Active", "", "status=Active"},
+		{"account,score,whitelisted / K1,1,Y / K2,1,N", "", "whitelisted=N"},
+		{"account,score,outcome / K1,0.5,False Positive / K2,1,Confirmed", "", "outcome=Confirmed"},
+		{"account,score,outcome / K1,95,Closed - no further action / K2,1,Open", "", "outcome=Open"},
+		{"account,p,note / K1,0.5,Removed on 3 May / K2,1,tip", "p", "note=tip"},
+		{"account,suspect,Stand / K1,1,Gestrichen / K2,1,aktiv", "", "Stand=aktiv"},
+		{"account,note / K2,a1 / K2,b1 / K2,c1 / K2,d1 / K1,cleared after review", "", "note=*1"},
+	} {
+		t.Run(c.list, func(t *testing.T) {
+			column, _, _ := strings.Cut(c.choice, "=")
+			o := withColumn(t, lines(c.list), c.given)
+			if o.wantProblem(t, column+"=VALUE"); strings.Contains(o.said(), "none") {
+				t.Errorf("none is advised: %s", o.said())
+			}
+			withColumn(t, lines(c.list), c.choice).wantScores(t, 0, 1)
+			withColumn(t, lines(c.list), "none").wantScores(t, 1, 1)
+		})
+	}
+}
+
+func TestChosenValueThatNoRowHas(t *testing.T) {
+	o := withColumn(t, lines("account,status / K1,Escalated / K2,Open"), "status=Open,Escalted")
+	if o.wantSuccess(t); !strings.Contains(o.stderr, `"Escalted"`) {
+		t.Errorf("no warning of the misspelt value: %s", o.stderr)
+	}
+}
+
+func TestAlikeProblemsInAListAreCounted(t *testing.T) {
+	o := withColumn(t, lines("account,score"+numbered(" / K%d,%[1]d0", 25)+" / K1 / K2"), "")
+	counts := regexp.MustCompile(`like it: \d+`).FindAllString(o.said(), -1)
+	if !slices.Equal(counts, []string{"like it: 24", "like it: 1"}) || strings.Count(o.said(), "list.csv:") != 2 {
+		t.Errorf("want two problems with their counts, got %s", o.said())
+	}
 }
 
 // The columns are chosen from the first rows, but must stay harmless to the end.
@@ -198,6 +274,8 @@ func TestListColumnChangesAfterTheSample(t *testing.T) {
 		}
 	}
 	for name, list := range map[string]string{
+		"constant":   "account,list\n" + strings.Repeat("K1,OFAC\n", 10_050) + "K2,other\n",
+		"cleared":    "account,reason\n" + strings.Repeat("K1,tip\nK1,mule\n", 5025) + "K2,cleared\n",
 		"unnamed":    "account,name,\n" + strings.Repeat("K1,a,\n", 10_050) + "K2,c,no\n",
 		"no header":  strings.Repeat("K1,\n", 10_051) + "K2,no\n",
 		"one column": strings.Repeat("K1\n", 10_051) + "K2,no\n",

@@ -90,6 +90,7 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	n.mergeTwins(problems)
 	n.accounts.freeze()
 	n.findMixedCase()
+	n.findMirroredKinds()
 	n.journal.net(n.kinds.list, keepWithdrawals)
 	for _, p := range n.journal.payments {
 		switch a := &n.accounts.list[p.destination]; {

@@ -18,8 +18,6 @@ type parsedRow struct {
 	label    tabular.Label
 	filtered bool // excluded by an "only" or "skip" filter; payment holds just the amount
 	paidOut  bool
-
-	unbooked, reversed marker // the status that says so, although no filter has matched
 }
 
 // paymentParser converts the current transaction row to a parsedRow. It delegates cell parsing to
@@ -35,9 +33,8 @@ type paymentParser struct {
 	amounts amountReader
 	times   timeReader
 
-	signs    [2]struct{ positive, negative bool } // signs seen in this file on credits [0] and debits [1]
-	reversed cellCache                            // results of [cell.IsReversal]
-	parsed   parsedRow
+	signs  [2]struct{ positive, negative bool } // signs seen in this file on credits [0] and debits [1]
+	parsed parsedRow
 }
 
 // parse parses the current row into p.parsed. Copies of the parser (forks) run this method
@@ -56,9 +53,6 @@ func (p *paymentParser) parse() {
 	r.payment = payment{booking: booking{kind: p.kind()}, count: p.row.count(), rows: 1}
 	r.amount, r.flags = p.entry(&p.kinds.list[r.kind], marked)
 	r.written = p.amounts.written
-	if r.flags&reverses == 0 {
-		r.reversed = p.reversedStatus()
-	}
 	r.day = p.times.day()
 	r.label = p.row.labelIn(columns.Label)
 	if p.row.has(columns.Account) {
@@ -163,7 +157,7 @@ func (p *paymentParser) kind() uint16 {
 		return 0
 	}
 	k := kind{
-		name: text, suspect: cell.IsReversal(text),
+		name: text, mayReverse: cell.MayBeReversal(text),
 		cashIn:  p.layout.AllCash || containsValue(p.layout.CashIn, text),
 		cashOut: containsValue(p.layout.CashOut, text),
 	}

@@ -14,7 +14,7 @@ type example struct {
 	want, margin        string
 	warning, problem    string // expected substrings of the warning and error; empty if none is expected
 
-	// doubts lists the names under "dismiss" for which the table is refused, with a message that
+	// doubts lists the kinds of the doubts for which the table is refused, with a message that
 	// contains problem. The other fields then describe the result once they are dismissed.
 	doubts string
 }
@@ -36,7 +36,7 @@ func runExamples(t *testing.T, mapping, header string, examples []example) {
 			o := prepare(t, mapping, table)
 			if e.doubts != "" {
 				o.wantDoubts(t, e.doubts, e.problem)
-				o = prepare(t, mapping+dismiss(e.doubts), table)
+				o = prepare(t, mapping+o.waysOut(), table)
 			} else if e.problem != "" {
 				o.wantProblem(t, e.problem)
 				return
@@ -86,14 +86,14 @@ func TestStatements(t *testing.T) {
 func TestSkipMissesAStatus(t *testing.T) {
 	runExamples(t, "transactions: {source: f, destination: t, amount: x} / skip: {outcome: [rejected]}", "f,t,x,outcome",
 		[]example{{name: "code", rows: "1,2,1,rejected / 1,2,2,RJCT", want: "1,a,2,a,2,0,",
-			doubts: "unbooked-rows", problem: "t1.csv:3"}})
+			doubts: "payment-status", problem: "t1.csv:3"}})
 }
 
 func TestKindsWithSpecialMeaning(t *testing.T) {
 	const mapping = "transactions: {source: f, destination: t, amount: x, kind: k} / cash: {in: [cash]} / reversals: {k: r}"
 	runExamples(t, mapping, "f,t,x,k", []example{
 		{name: "rejected", rows: "1,2,1,rejected", want: "1,a,2,a,1,0,rejected",
-			doubts: "unbooked-rows", problem: "t1.csv:2"},
+			doubts: "payment-status", problem: "t1.csv:2"},
 		{name: "unlisted cash", rows: ",2,1,ATM", want: "(no payer),(outside),2,a,1,0,ATM", warning: "ATM"},
 		{name: "negative and swapped", rows: "1,2,5, / 2,1,-2,r", want: "1,a,2,a,3,0,"},
 		{name: "negative, paid both ways", rows: "1,2,5, / 2,1,1, / 2,1,-2,r", want: "1,a,2,a,5,0,", warning: "t1.csv:4"},
@@ -136,7 +136,7 @@ func TestReversals(t *testing.T) {
 		{name: "not of a later payment", rows: paid + "1,2,-9,1.10.26,rent", want: "1,a,2,a,9,0,rent", warning: "t1.csv:3"},
 		{name: "unmatched", rows: paid + "2,1,-3,6.10.26,", want: "1,a,2,a,9,0,rent", warning: "3.00"},
 		{name: "not marked", rows: "1,2,2,6.10.26,Storno", want: "1,a,2,a,2,0,Storno",
-			doubts: "reversal-kinds", problem: "t1.csv:2"},
+			doubts: "payment-kind", problem: "t1.csv:2"},
 		{name: "decomposed", mapping: "reversals: {kind: Rück}", rows: paid + "1,2,9,6.10.26,Ru\u0308ck"},
 		{name: "marked", mapping: marked, rows: paid + "1,2,2,6.10.26,Storno 1", want: "1,a,2,a,7,0,rent"},
 		{name: "marked and swapped", mapping: marked, rows: paid + "2,1,2,6.10.26,storno", want: "1,a,2,a,7,0,rent"},
@@ -158,9 +158,9 @@ func TestReversedCashGivesNoScore(t *testing.T) {
 func TestFilters(t *testing.T) {
 	const rows = "1,2,1,booked / 1,2,2,REJECTED / 1,2,4,"
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount}", "from,to,amount,status", []example{
-		{name: "none", rows: rows, want: "1,a,2,a,7,0,", doubts: "unbooked-rows, mixed-statuses", problem: "t1.csv:3"},
+		{name: "none", rows: rows, want: "1,a,2,a,7,0,", doubts: "payment-status", problem: "t1.csv:3"},
 		{name: "skip", mapping: "skip: {status: [rejected]}", rows: rows + " / ,,x,rejected", want: "1,a,2,a,5,0,",
-			doubts: "mixed-statuses"},
+			doubts: "payment-status"},
 		{name: "only", mapping: "only: {Status: Booked}", rows: rows, want: "1,a,2,a,1,0,"},
 		{name: "patterns", mapping: `skip: {status: ["", "*j*ed"]}`, rows: rows, want: "1,a,2,a,1,0,"},
 		{name: "any text", mapping: `skip: {status: "*"}`, rows: rows, want: "1,a,2,a,4,0,"},

@@ -107,10 +107,9 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 
 	p := &paymentParser{
 		row: row, layout: row.layout, kinds: n.kinds, findings: n.findings,
-		reversed: make(cellCache),
-		hasher:   rowHasher{idSeeds: n.duplicates.versions.seeds, rowSeed: n.duplicates.repeats.seed},
-		parties:  n.newAccountReader(row),
-		amounts:  n.newAmountReader(row),
+		hasher:  rowHasher{idSeeds: n.duplicates.versions.seeds, rowSeed: n.duplicates.repeats.seed},
+		parties: n.newAccountReader(row),
+		amounts: n.newAmountReader(row),
 		times: timeReader{
 			row: row, findings: n.findings, clock: &row.layout.clock, fileDay: fileDay, dateForms: new([2]tally),
 		},
@@ -118,7 +117,7 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 	b := &booker{
 		row: row, times: &p.times, journal: n.journal, accounts: n.accounts, kinds: n.kinds, findings: n.findings,
 		branches:    n.branches,
-		statuses:    row.layout.statusesIn(row),
+		surveyed:    row.layout.survey(row),
 		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
 		needsScores: n.needsListedScores(),
 	}
@@ -141,19 +140,28 @@ func (n *network) newAmountReader(row *cursor) amountReader {
 // scanner iterates over a table's rows and reports progress. It stops early on cancellation or
 // after too many problems.
 type scanner struct {
-	row  *cursor
-	log  Logger
-	step progress
-	rows int
+	row   *cursor
+	log   Logger
+	step  progress
+	rows  int
+	moved int // number of problems that scanList has taken out of row.problems
 }
 
-// scanList calls add for each row.
+// scanList calls add for each row. Alike problems are recorded once, with their number.
 func (s *scanner) scanList(ctx context.Context, add func()) error {
+	problems, ofRow, alike := s.row.problems, new(ledger.Problems), make(alikeProblems)
+	s.row.problems = ofRow
+	defer func() { s.row.problems = problems }()
 	s.step.report(0, 1)
 	for s.proceed(ctx) {
 		if !s.row.next(add) {
 			return nil
 		}
+		for _, err := range ofRow.First {
+			alike.add(problems, err)
+		}
+		s.moved += ofRow.Count
+		*ofRow = ledger.Problems{}
 	}
 	return context.Cause(ctx)
 }
@@ -192,7 +200,7 @@ const maxProblems = 10_000
 func (s *scanner) proceed(ctx context.Context) bool {
 	const reportEvery = 1 << 15
 	s.rows++
-	if count := s.row.problems.Count; count >= maxProblems {
+	if count := s.row.problems.Count + s.moved; count >= maxProblems {
 		s.log.Detail("%s: stopped reading after %d problems", s.row.place(), count)
 		return false
 	}

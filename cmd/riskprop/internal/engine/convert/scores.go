@@ -32,6 +32,8 @@ type scoreList struct {
 type givenScore struct {
 	score string
 	line  int
+
+	isOmitted bool // --score-column has chosen none of the account's rows so far
 }
 
 // readScores fills in n.scores, recording input errors in problems. banks lists the banks that get
@@ -56,11 +58,26 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 	s := &scanner{row: r.row, log: job.Log, step: step}
 	err = s.scanList(ctx, r.add)
 	s.warnOfNotes()
-	if problems.Count == 0 {
-		r.reviewColumn(job.Log)
-		r.reviewIDs(job.Log)
-	}
+	r.review(job.Log)
 	return errors.Join(err, table.Close())
+}
+
+// review reports the faults that show only once the whole list has been read.
+func (r *scoreReader) review(log Logger) {
+	problems := r.row.problems
+	switch {
+	case r.removal != nil: // the remedies for other problems could make suspects of cleared accounts
+		*problems = ledger.Problems{}
+		problems.Add(r.removal)
+	case r.layout.Undecided != nil:
+		problems.Addf("%s:%d: %w", r.row.Name, r.row.HeaderLine, r.layout.Undecided)
+	case problems.Count == 0:
+		if r.chooser != nil {
+			r.chooser.review(r.list.File, problems, log)
+		}
+		r.reviewColumn(log)
+		r.reviewIDs(log)
+	}
 }
 
 // scoreReader matches the rows of a list of scores with the accounts of the payments.
@@ -72,8 +89,10 @@ type scoreReader struct {
 	written []uint32 // banks that get a folder
 
 	layout    sniff.ScoreListLayout
-	hasUnused bool // the list has a column without a role
-	hasValues bool // the column of flags has a cell that is not empty
+	chooser   *rowChooser
+	removal   error // about the first suspect that a column says is cleared or removed
+	hasUnused bool  // the list has a column without a role
+	hasValues bool  // the column of flags has a cell that is not empty
 
 	// onlyMarks is set while the score column can be read as marks: its name allows that, and every
 	// score so far is 0 or 1. overruled counts the rows that differ from an earlier one meanwhile.
@@ -115,6 +134,9 @@ func (r *scoreReader) locate(choice string, log Logger) (err error) {
 	for field, name := range row.Header {
 		if column := slices.Index(fields, field); column >= 0 {
 			row.Names[column] = ledger.Quote(name)
+		} else if r.layout.Choice != nil && r.layout.Choice.Field == field {
+			r.list.Chooser = ledger.Quote(name)
+			r.chooser = &rowChooser{r.layout.Choice, make(map[string]bool)}
 		} else if name != "" {
 			unused = append(unused, name)
 		}
@@ -126,12 +148,11 @@ func (r *scoreReader) locate(choice string, log Logger) (err error) {
 		log.Warn("%s:%d is treated as a header, with the ids under %s: if that is right, name the column account",
 			row.Name, row.HeaderLine, r.layout.Guess)
 	}
-	if unused != nil {
+	if unused != nil && r.layout.Undecided == nil {
 		log.Say("The columns %s of %s are not used.", ledger.QuoteAll(unused), row.Name)
 	}
 	row.selectFields()
-	row.Decode(r.layout.IgnoredFields()...)
-	row.used = slices.Concat(row.used, r.layout.IgnoredFields())
+	row.Decode(r.layout.FurtherFields()...)
 	return nil
 }
 
@@ -146,7 +167,15 @@ func (r *scoreReader) add() {
 	if !row.blank(columns.ListBank) {
 		name.Bank = r.banks.nameOf(row.clean(columns.ListBank))
 	}
-	score := r.score()
+	score, isChosen := "0", r.chooser.chooses(row.Row)
+	if isChosen {
+		score = r.score()
+	}
+	if r.removal == nil && (row.failed || scoreValue(score) > 0) && isChosen {
+		if err := r.layout.CheckSuspect(row.Row); err != nil {
+			r.removal = fmt.Errorf("%s: %w", row.place(), err)
+		}
+	}
 	if row.failed {
 		return
 	}
@@ -172,13 +201,15 @@ func (r *scoreReader) add() {
 	r.onlyMarks = r.onlyMarks && (value == 0 || value == 1)
 	switch {
 	case given.line == 0:
-		*given = givenScore{score, row.Line}
+		*given = givenScore{score, row.Line, !isChosen}
 		r.count(account, name)
-	case scoreValue(given.score) == value:
+	case isChosen && given.isOmitted:
+		*given = givenScore{score: score, line: row.Line}
+	case !isChosen, scoreValue(given.score) == value:
 	case r.onlyMarks:
 		r.overruled.addValue(row, row.text(columns.ListID))
 		if value == 1 {
-			*given = givenScore{score, row.Line}
+			*given = givenScore{score: score, line: row.Line}
 		}
 	default:
 		row.fail(columns.ListScore, fmt.Sprintf("line %d gives the account %s the score %s (keep only one row)",

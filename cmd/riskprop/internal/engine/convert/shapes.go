@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
+	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/ledger/tabular"
 )
 
@@ -21,15 +21,17 @@ func (n *network) watch(row *cursor) {
 	row.shapes = n.layouts[row.layout.system].shapes.For(row.Header, row.Fields, func(text string) bool {
 		return text == "" || containsValue(missing, text) || tabular.IsPlaceholder(text)
 	})
-	fields := append(row.watchCodes(columns.Accounts...), row.shapes.Fields()...)
-	for _, flag := range cell.StatusFlags(row.Header) {
-		if !slices.Contains(row.Fields[:columns.FirstCondition], flag.Field) {
-			row.flags = append(row.flags, flag)
-			fields = append(fields, flag.Field)
+	known := slices.Concat(row.Fields, row.status, row.watchCodes(columns.Accounts...), row.shapes.Fields())
+	var all []int
+	for field := range row.Header {
+		all = append(all, field)
+		// Warehouses add columns, such as a load date, that would make duplicate rows look different.
+		isOfWarehouse := row.Format == tables.Parquet || field >= len(row.Reader.Header)
+		if !isOfWarehouse || slices.Contains(known, field) {
+			row.used = append(row.used, field)
 		}
 	}
-	row.Decode(fields...)
-	row.used = slices.Concat(row.used, fields)
+	row.Decode(all...)
 }
 
 // watchCodes finds the fields that hold branch codes for the given account columns. It stores them
@@ -73,6 +75,7 @@ func (n *network) doubtShapes() {
 	}
 	for _, f := range found {
 		detail := fmt.Sprintf("%s: %s (rows like it: at least %d); %s", f.Place, f.Example, f.Rows, f.Remedy())
-		n.addDoubt(Doubt{string(f.Shape), f.Summary(), detail, f.Place + ": " + f.Summary() + "; " + f.Remedy()})
+		n.addDoubt(Doubt{Kind: string(f.Shape), Summary: f.Summary(), Detail: detail,
+			caveat: f.Place + ": " + f.Summary() + "; " + f.Remedy()})
 	}
 }

@@ -141,7 +141,7 @@ func TestOppositeLegs(t *testing.T) {
 		{name: "indicator", mapping: legsMap + ", direction: dc}", line: 3,
 			table: "account,counterparty,amount,dc,journal id / 1,,5,D,71 / 2,,5,C,71"},
 		{name: "payer and payee", mapping: partiesMap + "}", line: 3,
-			table: "payer iban,payee iban,amount,ref / 1,,5,R1 / ,2,5,R1"},
+			table: "payer iban,payee iban,amount,ref / 1,,5,R1 / ,2,5,R1 / 3,4,90,R2"},
 		{name: "abbreviated", mapping: byName,
 			table: "account,counterparty,amount,TRAN_ID / 1,,-5,7 / 2,,5,7", line: 3},
 		{name: "counterparties", mapping: byID, table: h + "1,2,-5,R1 / 2,1,5,R1"},
@@ -192,7 +192,7 @@ func TestAccountsInTwoColumns(t *testing.T) {
 		{name: "short code", mapping: m, table: with("payer mcc", "", "sct,5411")},
 		{name: "fee", mapping: m, table: with("fee account", "", "sct,7700412")},
 		{name: "cheque", mapping: "transactions: {source: from number, destination: to number, amount: amount}",
-			table: "from number,to number,amount,check number / 1,2,5, / 1,,5,7700412"},
+			table: "from number,to number,amount,check number / 1,2,50, / 1,,5,7700412"},
 		{name: "name", mapping: m, table: with("payer", "", "sct,Shop 24")},
 		{name: "customer number", mapping: m, table: with("payer id", "5500412", "sct,7700412")},
 		{name: "other side", mapping: m, table: with("payee bban", "5500", "sct,7700")},
@@ -275,7 +275,7 @@ func TestShapesInParquet(t *testing.T) {
 	}
 	o := prepare(t, lines("version: 1 / transactions: {source: from, destination: to, amount: amount}"), file.String())
 	o.wantShape(t, sniff.ChangeFeed, "t1.csv:3")
-	o.wantDoubts(t, "change-feeds, unbooked-rows", `t1.csv:2 ("Pending: true")`)
+	o.wantDoubts(t, "change-feeds, payment-status", `t1.csv:2: the column "Pending"`)
 }
 
 // Adding the suggested dismiss line to the mapping settles only that shape.

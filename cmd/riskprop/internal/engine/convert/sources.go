@@ -31,7 +31,10 @@ type layout struct {
 	system int
 	shapes sniff.Detectors // detects unsupported table structures; used only in layouts[system]
 
-	statuses []*statusColumn
+	surveyed       []*surveyedColumn
+	surveyedByName map[string]*surveyedColumn
+	statesCurrency bool        // a column, key, header or amount has named the currency of an amount
+	payees         []payeeSums // by kind
 }
 
 // layouts lists the table formats that a mapping defines.
@@ -48,6 +51,7 @@ func layoutsIn(m *config.Map, presetName string) (all layouts) {
 		t := m.Time
 		t.Layout, t.ExportZone = s.Time.Layout, cmp.Or(s.Time.ExportZone, t.ExportZone)
 		l := &layout{Source: s, preset: presetName, clock: cell.NewClock(t), kindOf: make(map[string]uint16)}
+		l.surveyedByName = make(map[string]*surveyedColumn)
 		l.system = slices.IndexFunc(sources, func(other config.Source) bool { return other.Name == s.Name })
 		if !s.AllCash {
 			l.kindOf[""] = 0

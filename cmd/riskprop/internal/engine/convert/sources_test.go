@@ -97,8 +97,9 @@ func TestDraftedSourcesCountCash(t *testing.T) {
 		"Einzahlung":   {"x.csv": "Datum,Konto,Einzahlung,Auszahlung / 2026-11-23,@A,9400, / 2026-11-24,@A,,50"},
 		"ISO codes":    {"x.csv": "Date,IBAN,Type,Amount / 20261123,@A,CDPT,9400 / 20261124,@A,CWDL,50"},
 		"other word":   {"cash.csv": "Date,IBAN,Type,Amount / 20261123,@A,Lodgement,9400 / 20261124,@A,Withdrawal,50"},
-		"taken back":   {"x.csv": "Date,IBAN,Type,Amount / 20261123,@A,Deposit,9450 / 20261124,@A,Reversal,50"},
-		"converted":    {"x.csv": "Date,IBAN,Amount,Original currency / 20261123,@A,9000,USD / 20261124,@A,400,GBP"},
+		"taken back": {"x.csv": "Date,IBAN,Type,Amount / 20261123,@A,Deposit,9400 / 20261122,@A,Deposit,50 / " +
+			"20261124,@A,Reversal,50"},
+		"converted": {"x.csv": "Date,IBAN,Amount EUR,Original currency / 20261123,@A,9000,USD / 20261124,@A,400,GBP"},
 		"lists": {
 			"cash.csv":             tellerTable,
 			"deposit_accounts.csv": "IBAN,Created,Branch / @A,2016-11-30,12",

@@ -212,7 +212,7 @@ func TestSuggestOmitsInvalidScores(t *testing.T) {
 		draft := runWith(t, Options{Suggest: true, Files: []string{"payments.csv", "customers.csv"}}).stdout
 		prepare(t, draft, payments, customers).wantSuccess(t)
 		got := prepare(t, strings.Replace(draft, "# score: risk", "score: risk", 1), payments, customers)
-		if got.err == nil || !strings.Contains(got.stderr, "remove accounts.score from the mapping") {
+		if got.err == nil || !strings.Contains(got.said(), "remove accounts.score from the mapping") {
 			t.Errorf("%v: %s", got.err, got.stderr)
 		}
 	}

@@ -121,7 +121,8 @@ func TestTotalsOfRandomExports(t *testing.T) {
 			table += fmt.Sprintf("%d,a,%d,%s,%d,EUR,%s,%s\n", 1+r.IntN(3), 1+r.IntN(3), pick("a", "a", "b"), x,
 				pick("29.9.26", "1.10.26", "3.10.26", "2.11.26"), pick("", "", "r", "void", "cash", "atm"))
 		}
-		prepare(t, lines(pick(statement, totalsMap+" / negative: reversal")), table).wantSuccess(t)
+		mapping := pick(statement, totalsMap+" / negative: reversal") + " / ignore: {kind: '*'}" // rows mirror by chance
+		prepare(t, lines(mapping), table).wantSuccess(t)
 		got := checkKept(t, "out/a")
 		if got.Rows["read"] != 201 || got.Money["read"].String() != fmt.Sprint(size, ".0000") ||
 			got.ControlSum.String() != fmt.Sprint(sum, ".0000") {

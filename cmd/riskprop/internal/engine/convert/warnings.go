@@ -57,6 +57,7 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	out.warnOfRows(n.findings, n.duplicates, &n.journal.netter)
 	for _, l := range n.layouts {
 		out.warnOfLayout(l, n.ofSource(l))
+		out.warnOfUncounted(l.surveyed)
 	}
 	out.warnOfCodes(n.banks, n.accounts, n.month != "")
 	out.warnOfOddIDs(n.banks, n.accounts)
@@ -193,9 +194,6 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 			"that party is treated as the counterparty, so mark returned payments under reversals"},
 		{f.undirected, "rows whose parties do not show the direction",
 			"they count as credits, so map transactions.direction, or set negative: debit if debits are negative"},
-		{f.uncounted, "rows that are no payments of the period, and whose status says unbooked or reversed",
-			"as reversals, withdrawals or rows of the margin they are still used, " +
-				"unless you list that status under skip"},
 		{f.roundedAway, "amounts that are rounded to 0", scaleAmounts},
 		{netted.unmatched, "reversals that exceed the earlier payments between their accounts",
 			fmt.Sprintf("the excess of %.2f is ignored; if a minus marks a debit, set negative: debit",
@@ -230,6 +228,19 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 	} {
 		if w.count > 0 {
 			out.warn("%s: %d, the first in %s; %s", w.what, w.count, w.first, w.remedy)
+		}
+	}
+}
+
+// warnOfUncounted warns of the rows that do not count, but are used although a column says that
+// they are unbooked or reversed.
+func (out *notes) warnOfUncounted(surveyed []*surveyedColumn) {
+	for _, c := range surveyed {
+		at := slices.IndexFunc(c.values, func(v *columnValue) bool { return v.uncounted.count > 0 && !v.isAccepted })
+		if at >= 0 {
+			out.warn("rows that are no payments of the period say unbooked or reversed, as in %s (%s): as reversals, "+
+				"withdrawals or rows of the margin they are still used, unless you list that status under skip",
+				c.values[at].uncounted.first, ledger.Quote(c.name+": "+c.values[at].text))
 		}
 	}
 }

@@ -25,21 +25,6 @@ func IsCurrency(text string) bool {
 	return err == nil && n.Currency == text
 }
 
-var (
-	// An accented letter may be an invalid byte, since an unused column may have any encoding.
-	namesStatus = Matcher(`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|` +
-		`^(info|[eé\x{fffd}]tat|reply|response|result)$`)
-	namesOtherSubject = Matcher(`alert|review|case|investig|screen|sanction|fraud|compliance|risk|monitor|audit|` +
-		`kyc|aml|[ce]dd|^sar|^pep|verif|approval|dispute|chargeback|refund|recon|match|report|notif|sync|export|` +
-		`acc(oun)?t($|[^r])|konto|rekening|compte|customer|client|kunde|user|payer|payee|sender|receiver|benefic|pru?f`)
-)
-
-// IsStatusHeader reports whether a column name suggests the status of a payment, rather than the
-// status of something else, such as an alert or an account.
-func IsStatusHeader(name string) bool {
-	return namesStatus(name) && !namesOtherSubject(tabular.Fold(name))
-}
-
 // appendLower appends text to buffer in lower case. Callers pass a stack buffer to avoid allocating
 // per row.
 func appendLower(buffer []byte, text string) []byte {
@@ -48,29 +33,6 @@ func appendLower(buffer []byte, text string) []byte {
 	}
 	return buffer
 }
-
-// IsUnbooked reports whether status indicates that no money has moved.
-func IsUnbooked(status string) bool {
-	switch string(appendLower(make([]byte, 0, 32), status)) {
-	case "rejected", "rjct", "failed", "declined", "cancelled", "canceled", "canc", "reverted", "deleted",
-		"abgelehnt", "abgewiesen", "storniert", "geweigerd", "afgewezen", "geannuleerd", "rejeté", "refusé", "annulé":
-		return true
-	}
-	return IsPending(status)
-}
-
-// IsPending reports whether status indicates a payment that is not yet booked.
-func IsPending(status string) bool {
-	switch string(appendLower(make([]byte, 0, 32), status)) {
-	case "pending", "pdng", "vorgemerkt", "umsatz vorgemerkt", "en attente":
-		return true
-	}
-	return false
-}
-
-// IsReversal reports whether a transaction kind or status suggests a reversal.
-var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue|\x{fffd})ck(buchung|last|[ü\x{fffd}]berw)|` +
-	`terugboek|extourne|annulation`)
 
 var (
 	hasCashWord = Matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +

@@ -125,8 +125,7 @@ func (c *profile) hasOperations() bool {
 // (delete) for credit and debit.
 func (d *draft) reserveFlags() (reserved []*profile) {
 	for _, c := range d.columns {
-		isStatus := cell.StatusFlags([]string{c.name}) != nil && c.mostly(isFlag)
-		if isStatus || c.hasOperations() || markerNameOf(c.name) == deletedName {
+		if c.isStatusFlag() || c.hasOperations() || markerNameOf(c.name) == deletedName {
 			c.taken = true
 			reserved = append(reserved, c)
 		}
@@ -138,19 +137,19 @@ func (d *draft) reserveFlags() (reserved []*profile) {
 // status. A column also qualifies if it has few distinct values and they differ between rows with
 // the same id.
 func (d *draft) suggestSkips(id *profile) {
-	isStatus := func(text string) bool { return cell.IsUnbooked(text) || cell.IsReversal(text) }
+	isAdverse := func(text string) bool { return cell.MeaningOf(text).IsAdverse() }
 	for _, c := range d.columns {
 		varies := len(c.values) > 1 || c.filled < d.rows
 		var advice string
 		switch {
-		case !c.taken && cell.IsStatusHeader(c.name):
+		case !c.taken && c.Topic == cell.Status:
 			advice = "list the statuses of unbooked payments"
 		case !c.taken && strings.Contains(c.folded, "statu"):
 			advice = "if this is the payment's own status, list the statuses of unbooked payments"
 		case !c.isCode(), moneyRole.fits(c.folded) && !c.mostly(isFlag):
 		case id != nil && c.differsWithin(id):
 			advice = "rows with the same id differ here: list any value that marks a replaced row"
-		case varies && (c.mostly(isFlag) || strings.HasSuffix(c.folded, "stat")), len(c.topValues(isStatus)) > 0:
+		case varies && (c.mostly(isFlag) || strings.HasSuffix(c.folded, "stat")), len(c.topValues(isAdverse)) > 0:
 			advice = "this column is ignored: list any value whose rows should be skipped"
 		}
 		if advice != "" {

@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
 
@@ -44,18 +45,18 @@ func (d *draft) column(key string, c choice) *profile {
 }
 
 func (d *draft) required(key string, c choice) *profile {
-	return d.column(key, cmp.Or(c, choice{&profile{name: "FILL IN " + key}, "no column was recognised"}))
+	return d.column(key, cmp.Or(c, choice{&profile{name: config.FillIn + " " + key}, "no column was recognised"}))
 }
 
-// isMappable reports whether text can be used as a value in a mapping.
-func isMappable(text string) bool {
+// IsMappable reports whether text can be used as a value in a mapping.
+func IsMappable(text string) bool {
 	return text != "" && len(text) <= ledger.MaxID && utf8.ValidString(text) &&
 		!strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
 var plainScalar = regexp.MustCompile(`^[[:alpha:]]([\w ./-]*[[:alnum:]])?$`)
 
-// scalar formats text, which must satisfy isMappable, as a YAML scalar. The result is ASCII,
+// scalar formats text, which must satisfy IsMappable, as a YAML scalar. The result is ASCII,
 // because Windows PowerShell garbles all other characters when it redirects the draft to a file.
 func scalar(text string) string {
 	if plainScalar.MatchString(text) && !strings.EqualFold(text, "null") {
@@ -74,7 +75,7 @@ func explainEscapes(draft string) string {
 		var values []string
 		for _, quoted := range quotedScalar.FindAllString(line, -1) {
 			value, _ := strconv.Unquote(quoted) // text in a comment need not be a valid scalar
-			if isMappable(value) && !strings.Contains(line, strconv.Quote(value)) {
+			if IsMappable(value) && !strings.Contains(line, strconv.Quote(value)) {
 				values = append(values, strconv.Quote(value))
 			}
 		}
@@ -83,6 +84,15 @@ func explainEscapes(draft string) string {
 		}
 	}
 	return strings.Join(lines, "\n")
+}
+
+// FormatConditions returns the line of a mapping that lists conditions under key.
+func FormatConditions(key string, conditions []config.Condition) string {
+	var entries []string
+	for _, c := range conditions {
+		entries = append(entries, scalar(c.Column)+": "+sequence(c.Values))
+	}
+	return key + ": {" + strings.Join(entries, ", ") + "}"
 }
 
 func sequence(texts []string) string {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/party/ledger/tabular"
@@ -120,10 +121,12 @@ func (c *listColumn) isVerdict() bool { return namesVerdict(c.folded) }
 
 // harmlessValues returns the test that every value of c must pass for the column to be ignored. It
 // returns nil if the sample shows that c may clear an account.
-func (c *listColumn) harmlessValues() func(string) bool {
+func (c *listColumn) harmlessValues(isAccount func(string) bool) func(string) bool {
 	isIndex := c.field == 0 && c.folded == "" // data frames write their row numbers there
+	isNeutral := func(text string) bool { return isNeutralText(text) && !isAccount(text) }
+	isFirst := func(text string) bool { return strings.EqualFold(text, c.values[0]) }
 	switch {
-	case c.folded == "name", c.folded == "address":
+	case c.isFreeText():
 		return anyText
 	case c.all(isEmpty):
 		return isEmpty
@@ -133,8 +136,30 @@ func (c *listColumn) harmlessValues() func(string) bool {
 		return nil
 	case c.all(isDigits) && (isIndex || (c.isKey() && !c.isSpare)):
 		return isDigits
+	case len(c.values) > 1 && c.all(isFirst) && isNeutral(c.values[0]):
+		return isFirst
+	case c.differsInAllRows() && c.all(isNeutral):
+		return isNeutral
 	}
 	return nil
+}
+
+// isFreeText reports whether c's name says that its values only identify the account's holder.
+func (c *listColumn) isFreeText() bool { return c.folded == "name" || c.folded == "address" }
+
+// differsInAllRows reports whether c has too many different values to sort accounts into classes.
+func (c *listColumn) differsInAllRows() bool {
+	const few = 5
+	return len(c.values) >= few && len(slices.Compact(slices.Sorted(slices.Values(c.values)))) == len(c.values)
+}
+
+func isText(text string) bool { return strings.ContainsFunc(text, unicode.IsLetter) }
+
+// isNeutralText reports whether text has words, and is neither a yes, a no nor a status. A kind of
+// suspicion, such as "mule", is neutral in a list of suspects.
+func isNeutralText(text string) bool {
+	isLabel := tabular.ClassifyLabel(text) != tabular.Unknown && !namesVerdict(tabular.Fold(text))
+	return isText(text) && !isLabel && !isFlag(text) && !cell.IsListStatus(text)
 }
 
 // isMark reports whether text says yes or no. An empty cell says no.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
@@ -23,6 +24,7 @@ const (
 
 // profile summarizes a column's name and sampled values.
 type profile struct {
+	cell.Column
 	name   string         // name to use in a mapping
 	folded string         // header name, normalized by tabular.Fold
 	values map[string]int // count of each value, excluding blanks, placeholders and overlong values
@@ -143,8 +145,8 @@ func newSample(t *tables.Table) *sample {
 		names[strings.ToLower(name)]++
 	}
 	for i, name := range t.Header {
-		c := &profile{name: name, folded: tabular.Fold(name), values: make(map[string]int)}
-		if names[strings.ToLower(name)] > 1 || !isMappable(name) {
+		c := &profile{Column: cell.ColumnNamed(name), name: name, folded: tabular.Fold(name), values: make(map[string]int)}
+		if names[strings.ToLower(name)] > 1 || !IsMappable(name) {
 			c.name = fmt.Sprintf("column %d", i+1)
 		}
 		s.columns = append(s.columns, c)
@@ -197,7 +199,7 @@ func (c *profile) mostly(test func(string) bool) bool {
 	return c.filled > 0
 }
 
-// topValues returns up to 20 values that satisfy test and isMappable, most frequent first.
+// topValues returns up to 20 values that satisfy test and IsMappable, most frequent first.
 func (c *profile) topValues(test func(string) bool) []string {
 	if c == nil {
 		return nil
@@ -207,7 +209,7 @@ func (c *profile) topValues(test func(string) bool) []string {
 
 func mostFrequent(counts map[string]int, test func(string) bool) []string {
 	list := slices.DeleteFunc(slices.Collect(maps.Keys(counts)),
-		func(text string) bool { return !isMappable(text) || !test(text) })
+		func(text string) bool { return !IsMappable(text) || !test(text) })
 	slices.SortFunc(list, func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) })
 	return list[:min(len(list), 20)]
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
@@ -31,10 +32,6 @@ func ScoreListOptions(isAccount func(string) bool) tabular.Options {
 // NamesScore reports whether a column name suggests a score.
 func NamesScore(name string) bool { return scoreRole.fits(tabular.Fold(name)) }
 
-// ChooseColumn is the remedy for a list in which it is unclear who is a suspect.
-const ChooseColumn = "pass --score-column NAME if a column marks the suspects or has the scores, " +
-	"or --score-column none if every listed account is a suspect"
-
 // ScoreListLayout describes the columns of a list of suspects or scores.
 type ScoreListLayout struct {
 	// Fields holds the field of [columns.ListID], [columns.ListBank] and [columns.ListScore]. A
@@ -46,37 +43,12 @@ type ScoreListLayout struct {
 	// 0 and 1, it then marks the suspects.
 	MayBeFlags bool
 
-	ignored []ignoredColumn
-}
+	Choice *RowChoice // nil unless the user has chosen rows by their values
+	// Undecided is the reason to refuse the list for its further columns, if any. It advises to take
+	// every account for a suspect, so it holds only if no row fails [ScoreListLayout.CheckSuspect].
+	Undecided error
 
-// ignoredColumn is a column that cannot clear an account as long as its values pass a test.
-type ignoredColumn struct {
-	*listColumn
-	isHarmless func(string) bool
-}
-
-// IgnoredFields returns the fields that [ScoreListLayout.CheckRow] examines.
-func (l *ScoreListLayout) IgnoredFields() (fields []int) {
-	for _, c := range l.ignored {
-		fields = append(fields, c.field)
-	}
-	return fields
-}
-
-// CheckRow returns an error if row may clear its account in a column that the sample let pass as
-// harmless. Each column is reported once.
-func (l *ScoreListLayout) CheckRow(row []string) error {
-	at := slices.IndexFunc(l.ignored, func(c ignoredColumn) bool { return !c.isHarmless(row[c.field]) })
-	if at < 0 {
-		return nil
-	}
-	name := l.ignored[at].name
-	l.ignored = slices.Delete(l.ignored, at, at+1)
-	return undecided(name)
-}
-
-func undecided(names ...string) error {
-	return fmt.Errorf("the columns %s may say who is a suspect: %s", ledger.QuoteAll(names), ChooseColumn)
+	further []furtherColumn
 }
 
 // Accounts describes the accounts of the payments that a list refers to.
@@ -85,21 +57,21 @@ type Accounts struct {
 }
 
 // DescribeScoreList locates the columns of a list of suspects or scores, given its header and
-// first rows. choice is the user's name for the score column, "none" if there is none, or empty.
+// first rows. choice is the user's name for the score column, "none" if there is none,
+// "COLUMN=VALUE,..." to choose rows, or empty.
 //
 // Without a choice, the score column must be named as a score or a verdict. If none is, the list is
 // refused unless its further columns cannot clear an account. The other columns are chosen by name
 // if possible. Otherwise the bank is recognized by its value, and the id is the first that remains.
 func DescribeScoreList(header []string, rows [][]string, accounts Accounts, choice string) (ScoreListLayout, error) {
-	l := &listSniffer{headerless: header[0] == "column 1"}
+	l := &listSniffer{headerless: header[0] == "column 1", isAccount: accounts.Has}
 	l.free = sampleList(header, rows, l.headerless)
 	several := len(header) > 1
-	if choice != "" && choice != "none" {
-		l.takeChoice(header, choice)
-	}
+	l.takeChoice(header, choice)
+	seeksScores := several && (choice == "" || l.choice != nil)
 	l.assign(columns.ListID, func(c *listColumn) bool { return c.folded == "account" })
 	l.assign(columns.ListBank, func(c *listColumn) bool { return c.folded == "bank" })
-	if choice == "" && several {
+	if seeksScores {
 		l.assignScores()
 	}
 	l.assign(columns.ListID, (*listColumn).namesAccounts)
@@ -113,27 +85,30 @@ func DescribeScoreList(header []string, rows [][]string, accounts Accounts, choi
 	l.assign(columns.ListBank, func(c *listColumn) bool { // but not "Cleared by bank"
 		return listBankRole.fits(c.folded) && (listBankRole.whole(c.folded) || accounts.HasBank(c.values[0]))
 	})
-	if choice == "" && several {
+	if seeksScores {
 		l.assignVerdict()
 	}
 	if !confirmed {
-		l.guessID(accounts.Has)
+		l.guessID()
 	}
 	if id := l.chosen[columns.ListID]; id != nil && tabular.CheckText(id.name) != nil { // it may be the first id
 		l.refuse("%w", tabular.ErrEncoding)
 	}
-	if choice == "" && l.chosen[columns.ListScore] == nil {
-		l.ignoreFurther()
+	if choice != "none" {
+		l.watchFurther(choice == "" && l.chosen[columns.ListScore] == nil)
 	}
-	return l.layout(choice != ""), l.err
+	return l.layout(choice != "" && l.choice == nil), l.err
 }
 
 // listSniffer assigns roles to the columns of a list of suspects or scores.
 type listSniffer struct {
 	headerless bool
+	isAccount  func(string) bool
 	free       []*listColumn                      // columns without a role
 	chosen     [columns.ListScore + 1]*listColumn // column of each role; nil if there is none
-	ignored    []ignoredColumn
+	further    []furtherColumn
+	choice     *RowChoice
+	undecided  error  // see [ScoreListLayout.Undecided]
 	guess      string // see [ScoreListLayout.Guess]
 	err        error  // first reason to refuse the list
 }
@@ -147,7 +122,7 @@ func (l *listSniffer) assign(role int, test func(*listColumn) bool) {
 	if len(found) > 1 {
 		remedy := "remove one, or name the right ones account and bank"
 		if role == columns.ListScore {
-			remedy = ChooseColumn
+			remedy = "remove one, or name the right one with --score-column"
 		}
 		l.refuse("cannot choose between the columns %s and %s: %s",
 			ledger.Quote(found[0].name), ledger.Quote(found[1].name), remedy)
@@ -164,15 +139,36 @@ func (l *listSniffer) refuse(format string, args ...any) {
 	l.err = cmp.Or(l.err, fmt.Errorf(format, args...))
 }
 
-// takeChoice gives the scores to the column that the user has named. No column has a role yet.
+// takeChoice applies the user's choice of a column or of rows. Unless that is "none" or chooses
+// rows, it refuses a column that is named for removed accounts. No column has a role yet.
 func (l *listSniffer) takeChoice(header []string, choice string) {
-	fields, err := columns.Locate(header, []string{choice})
+	name, values, hasValues := strings.Cut(choice, "=")
+	if slices.Contains(header, choice) {
+		name, hasValues = choice, false
+	}
+	removal := slices.IndexFunc(header, cell.NamesRemoval)
+	switch {
+	case choice == "none":
+		return
+	case removal >= 0 && !hasValues:
+		l.refuse("%w", l.free[removal].removalError())
+	}
+	if choice == "" {
+		return
+	}
+	fields, err := columns.Locate(header, []string{cmp.Or(strings.TrimSpace(name), choice)})
 	if err != nil {
 		err = cmp.Or(tabular.CheckText(header...), err)
 		l.refuse("--score-column: %w; the header has %s", err, ledger.QuoteAll(header))
 		return
 	}
-	l.take(columns.ListScore, l.free[fields[0]])
+	c := l.free[fields[0]]
+	if hasValues {
+		l.choice = &RowChoice{Field: c.field, Values: strings.Split(values, ","), Found: c.describe()}
+		l.free = slices.Delete(l.free, c.field, c.field+1)
+	} else {
+		l.take(columns.ListScore, c)
+	}
 }
 
 // assignScores chooses the column whose name says that it has scores, if there is one.
@@ -204,7 +200,7 @@ func (l *listSniffer) assignVerdict() {
 // guessID settles the id column if no name confirms it. A column named id, or the first one, may
 // only number the rows, and low numbers may match accounts by chance. The choice is therefore
 // checked against the other columns.
-func (l *listSniffer) guessID(isAccount func(string) bool) {
+func (l *listSniffer) guessID() {
 	unsure := l.chosen[columns.ListID] == nil
 	first := slices.IndexFunc(l.free, func(c *listColumn) bool { return !c.isSpare })
 	if unsure && first < 0 {
@@ -216,13 +212,13 @@ func (l *listSniffer) guessID(isAccount func(string) bool) {
 	}
 	id := l.chosen[columns.ListID]
 	rival := slices.IndexFunc(l.free, func(c *listColumn) bool {
-		return !l.headerless && !c.isSpare && c.rivals(id, isAccount)
+		return !l.headerless && !c.isSpare && c.rivals(id, l.isAccount)
 	})
 	hasOthers := slices.ContainsFunc(l.free, func(c *listColumn) bool {
 		return !c.isSpare || (c.field > 0 && !c.all(isEmpty)) // data frames write their index in the first field
 	})
 	switch {
-	case rival >= 0 && !slices.ContainsFunc(id.values, isAccount):
+	case rival >= 0 && !slices.ContainsFunc(id.values, l.isAccount):
 		l.take(columns.ListID, l.free[rival])
 		l.free = append(l.free, id)
 		unsure = true
@@ -250,31 +246,35 @@ func (l *listSniffer) mayNumberRows(id *listColumn) bool {
 	return id.all(isDigits) && (id.countsRows() || id.isRowNumber() || isPair)
 }
 
-// ignoreFurther refuses a list without a score column unless its further columns are harmless.
-// Without a header, the documented order puts the scores after the ids.
-func (l *listSniffer) ignoreFurther() {
+// watchFurther lists the columns without a role. mustBeHarmless says that nothing else tells who is
+// a suspect. Without a header, the documented order then puts the scores after the ids.
+func (l *listSniffer) watchFurther(mustBeHarmless bool) {
 	var names []string
 	var last *listColumn
 	for _, c := range l.free {
-		if test := c.harmlessValues(); test != nil {
-			l.ignored = append(l.ignored, ignoredColumn{c, test})
-		} else {
+		further := furtherColumn{listColumn: c, namesRemoval: cell.NamesRemoval(c.name)}
+		if mustBeHarmless {
+			further.isHarmless = c.harmlessValues(l.isAccount)
+		}
+		if mustBeHarmless && further.isHarmless == nil {
 			names = append(names, c.name)
 			last = c
 		}
+		l.further = append(l.further, further)
 	}
 	switch {
 	case l.headerless && len(names) == 1 && isScore(last.values[0]):
 		l.take(columns.ListScore, last)
-		l.ignored = nil
+		l.further = nil
+		l.watchFurther(false)
 	case names != nil:
-		l.refuse("%w", undecided(names...))
+		l.undecided = undecided(names...)
 	}
 }
 
 // layout returns the result. isChosen says that the user has chosen the score column.
 func (l *listSniffer) layout(isChosen bool) ScoreListLayout {
-	layout := ScoreListLayout{ignored: l.ignored}
+	layout := ScoreListLayout{Choice: l.choice, Undecided: l.undecided, further: l.further}
 	for _, c := range l.chosen {
 		layout.Fields = append(layout.Fields, cmp.Or(c, &listColumn{field: -1}).field)
 	}

@@ -140,7 +140,7 @@ func (d *draft) transactions(own string) {
 	if words := direction.topValues(func(text string) bool { return !isDirection(text) }); len(words) > 0 {
 		d.add("# direction: {debit: [], credit: []}", "classify these values: "+ledger.QuoteAll(words))
 	}
-	d.filters(kinds)
+	d.filters(kinds, when.profile)
 	d.suggestSkips(id)
 	d.time(when.profile, timed, own == "" && !statement)
 	if d.common == nil {
@@ -177,8 +177,11 @@ func (d *draft) unusedColumns() {
 // Dollar" but not dates, because a column named "Valuta" holds the value date in German exports.
 func (d *draft) currency(amount choice) choice {
 	byName := currencyRole
-	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }
-	c := cmp.Or(d.byName(byName), d.byValues(cell.IsCurrency))
+	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) && !isFlag(text) }
+	c := d.byName(byName)
+	if codes := d.byValues(cell.IsCurrency); len(codes.topValues(cell.IsSurelyCurrency)) > 0 {
+		c = cmp.Or(c, codes)
+	}
 	if c.profile != nil && byName.not(c.folded) && amount.profile != nil && !byName.not(amount.folded) {
 		return choice{} // this currency belongs to the original amount, not the mapped one
 	}
@@ -301,21 +304,21 @@ var (
 // filters drafts the "skip" and "reversals" keys. If a flag such as is_reversed marks the original
 // payments, they are skipped. Their reversals must then be skipped too, or they would cancel other
 // payments.
-func (d *draft) filters(kinds *profile) {
+func (d *draft) filters(kinds, when *profile) {
 	var skip, warnings []string
 	condition := func(c *profile, values []string) string {
 		c.taken = true
 		return scalar(c.name) + ": " + sequence(values)
 	}
 	undone := d.byName(undoneRole).take().profile
-	for _, flag := range cell.StatusFlags(d.header) {
-		if c := d.columns[flag.Field]; !c.taken && c.mostly(isFlag) {
-			skip = append(skip, condition(c, flagValues(c, flag.Unbooked)))
+	for _, c := range d.columns {
+		if !c.taken && c.isStatusFlag() {
+			skip = append(skip, condition(c, flagValues(c, c.Flag.IsUnbooked())))
 			warnings = append(warnings, ledger.Quote(c.name)+" is assumed to mark unbooked rows")
 		}
 	}
 	if c := d.status(); c != nil {
-		skip = append(skip, condition(c, c.topValues(cell.IsUnbooked)))
+		skip = append(skip, condition(c, c.topValues(isUnbooked)))
 		warnings = append(warnings,
 			"list the statuses of unbooked payments; found "+ledger.QuoteAll(c.topValues(anyText)))
 	}
@@ -324,7 +327,7 @@ func (d *draft) filters(kinds *profile) {
 	if undone != nil && marks != nil {
 		values = flagValues(marks, true)
 	} else if len(values) == 0 {
-		marks, values = kinds, kinds.topValues(cell.IsReversal)
+		marks, values = kinds, d.reversalKinds(kinds, when)
 	}
 	if undone != nil {
 		skip = append(skip, condition(undone, flagValues(undone, true)))

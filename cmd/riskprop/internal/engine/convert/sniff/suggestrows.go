@@ -45,54 +45,56 @@ func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 // flag.
 func (c *profile) isCode() bool { return !c.taken && len(c.values) <= 8 && !c.mostly(isDate) }
 
-const (
-	paymentWords = `txn?|trx|trn|trans?|transac(tion|tie)|transaktions?|payment|pmt|transfer|wire|sepa|ach|booking|` +
-		`posting|(e|\w*(stmt|rpt|ntfctn))?ntry|settlement|clearing|execution|operation|` +
-		`buchungs?|zahlungs?|umsatz|boekings?|betaal|paiement`
-	statusWords = `status|statut|sts|state?|etat|info|reply|response|result|current|processing|of|de[lr]?|du|` +
-		`code|cd|name|text|value|desc(ription)?`
-)
-
-var (
-	namesPaymentStatus = cell.Matcher(`^(` + paymentWords + `|` + statusWords + `)+$`)
-	namesBareStatus    = cell.Matcher(`^(` + statusWords + `)+$`)
-	isBooked           = cell.Matcher(
-		`(?i)^(book|post|settl|execut|complet|succe|process|paid|cleared|done|ok$|ac[cs]c$)|` +
-			`gebucht|ausgef|geboekt|verwerkt|comptabilis|exécut`)
-)
-
 // status returns the column that clearly marks some payments as unbooked, or nil. It prefers a
 // column whose name refers to payments. A generic name such as "status" could refer to a review, so
 // it is accepted only if all values are payment statuses.
 func (s *sample) status() (bare *profile) {
-	unknown := func(text string) bool { return !isBooked(text) && !cell.IsUnbooked(text) && !cell.IsReversal(text) }
-	decided := func(text string) bool { return !cell.IsPending(text) }
+	isUnknown := func(text string) bool { return cell.MeaningOf(text) == cell.Unknown }
+	isDecided := func(text string) bool { return cell.MeaningOf(text) != cell.Pending }
 	for _, c := range s.columns {
 		switch {
-		case !cell.IsStatusHeader(c.folded) || !namesPaymentStatus(c.folded) || len(c.topValues(cell.IsUnbooked)) == 0:
-		case !namesBareStatus(c.folded):
+		case !cell.NamesOnlyStatus(c.name) || len(c.topValues(isUnbooked)) == 0:
+		case cell.NamesPayment(c.name):
 			return c
-		case bare == nil && len(c.topValues(unknown)) == 0 && len(c.topValues(decided)) > 0:
+		case bare == nil && len(c.topValues(isUnknown)) == 0 && len(c.topValues(isDecided)) > 0:
 			bare = c
 		}
 	}
 	return bare
 }
 
-// IsSurelyBooked reports whether a status means booked. Unlike isBooked, it matches the whole text,
-// and so excludes "processing" and "nicht gebucht".
-var IsSurelyBooked = cell.Matcher(`(?i)^(book(ed)?|posted|settled|executed|completed?|succe(ss(ful)?|eded)|processed|` +
-	`paid|cleared|done|ok|ac[cs]c|(umsatz )?gebucht|ausgeführt|geboekt|verwerkt|comptabilisée?|exécutée?)$`)
+func isUnbooked(text string) bool { return cell.MeaningOf(text).IsUnbooked() }
 
-// OnlyBooked drafts the "only" key for a status column. It keeps those of statuses that mean
-// booked, or else usual, which may be a placeholder. It adds ofReversals, or the payments that they
-// undo would count.
-func OnlyBooked(column string, statuses []string, usual string, ofReversals []string) string {
-	kept := slices.DeleteFunc(slices.Clone(statuses), func(text string) bool { return !IsSurelyBooked(text) })
-	if len(kept) == 0 {
-		kept = append(kept, usual)
+// isStatusFlag reports whether c is a Boolean column that is known to say whether a row is booked.
+func (c *profile) isStatusFlag() bool {
+	return (c.Flag == cell.Booked || c.Flag.IsUnbooked()) && c.mostly(isFlag)
+}
+
+// reversalKinds returns the kinds whose name may mean a reversal, and most of whose rows have the
+// accounts and the amount of a row of another kind that is not later. when may be nil.
+func (d *draft) reversalKinds(kinds, when *profile) []string {
+	names := kinds.topValues(cell.MayBeReversal)
+	if len(names) == 0 {
+		return nil
 	}
-	return "only: {" + scalar(column) + ": " + sequence(append(kept, ofReversals...)) + "}"
+	compared := slices.DeleteFunc(slices.Clone(d.columns), func(c *profile) bool {
+		return !slices.Contains([]string{"source", "destination", "account", "counterparty", "amount", "debit", "credit"}, c.key)
+	})
+	key := func(row int) string { return strings.Join(valuesIn(compared, row), "\x00") }
+	days := d.days(when)
+	first := make(map[string]cell.Day)
+	for row, kind := range kinds.cells {
+		if day, seen := first[key(row)]; !slices.Contains(names, kind) && (!seen || days[row] < day) {
+			first[key(row)] = days[row]
+		}
+	}
+	mirrored := make(map[string]int)
+	for row, kind := range kinds.cells {
+		if day, seen := first[key(row)]; seen && day <= days[row] {
+			mirrored[kind]++
+		}
+	}
+	return slices.DeleteFunc(names, func(kind string) bool { return 2*mirrored[kind] <= kinds.values[kind] })
 }
 
 // differsWithin reports whether any two rows with the same id differ in column c.
@@ -131,19 +133,21 @@ func (d *draft) whyNotID(c *profile, sides, amounts []*profile) string {
 	return ""
 }
 
-// rowsDiffer reports whether rows a and b hold different sets of values in columns. It ignores
-// signs, and which column holds which value.
+// rowsDiffer reports whether rows a and b hold different [valuesIn] columns.
 func rowsDiffer(columns []*profile, a, b int) bool {
-	values := func(row int) (texts []string) {
-		for _, c := range columns {
-			if c != nil && c.cells != nil && c.cells[row] != "" {
-				texts = append(texts, strings.Trim(c.cells[row], "+-()"))
-			}
+	return !slices.Equal(valuesIn(columns, a), valuesIn(columns, b))
+}
+
+// valuesIn returns the set of values that a row holds in columns. It ignores signs, and which
+// column holds which value.
+func valuesIn(columns []*profile, row int) (texts []string) {
+	for _, c := range columns {
+		if c != nil && c.cells != nil && c.cells[row] != "" {
+			texts = append(texts, strings.Trim(c.cells[row], "+-()"))
 		}
-		slices.Sort(texts)
-		return slices.Compact(texts)
 	}
-	return !slices.Equal(values(a), values(b))
+	slices.Sort(texts)
+	return slices.Compact(texts)
 }
 
 // holder drafts the "account" column for statements that leave the payer or payee empty when it is

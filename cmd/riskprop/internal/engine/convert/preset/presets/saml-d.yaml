@@ -10,5 +10,6 @@ transactions:
   time: Date
   kind: Payment_type
   label: Is_laundering
+ignore: {Payment_currency: "*", Received_currency: "*"}
 time: {layout: YYYY-MM-DD, period: month, margin: 0}
 cash: {in: [Cash Deposit], out: [Cash Withdrawal]}

@@ -1,0 +1,183 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// maxListed is the number of a column's values that a message lists.
+const maxListed = 12
+
+// advice collects the lines for a mapping that settle the doubts about a layout's columns. Each key
+// gets one line for all columns, since a mapping cannot repeat it.
+type advice struct {
+	only, reversals, ignore []config.Condition
+
+	hasReversed, hasCurrencies bool
+}
+
+// doubtColumns records a doubt for each column of l which says that rows should not be added up.
+// The last doubt has the advice for all of them.
+func (n *network) doubtColumns(l *layout) {
+	var a advice
+	for _, c := range l.surveyed {
+		var found []*columnValue
+		doubt := func(kind, summary string, evidence, listed []*columnValue) {
+			found = append(found, evidence...)
+			n.doubts = append(n.doubts, Doubt{Kind: kind, Summary: summary, caveat: summary, IsOfColumn: true,
+				Detail: c.describe(n.ofSource(l), evidence[0], listed)})
+		}
+		slices.SortStableFunc(c.values, func(a, b *columnValue) int { return b.all.rows - a.all.rows })
+		if values := c.doubtfulStatuses(); len(values) > 0 {
+			doubt("payment-status", "rows count although a column says that they may not be booked payments",
+				values, c.values)
+			a.only = append(a.only, config.Condition{Column: c.name, Values: c.bookedValues()})
+			a.hasReversed = a.hasReversed ||
+				slices.ContainsFunc(values, func(v *columnValue) bool { return v.meaning == cell.Reversed })
+		}
+		if kinds := c.reversalKinds(); len(kinds) > 0 {
+			doubt("payment-kind", "rows count as payments although they may undo other payments", kinds, kinds)
+			a.reversals = append(a.reversals, config.Condition{Column: c.name, Values: nettedValues(kinds)})
+		}
+		if values := c.mixedCurrencies(); len(values) > 0 && !l.statesCurrency {
+			doubt("payment-currency", "amounts are added up although a column has several currencies", values, c.values)
+			a.hasCurrencies = true
+		}
+		if found != nil {
+			a.ignore = append(a.ignore, config.Condition{Column: c.name, Values: c.patternsFor(found)})
+		}
+	}
+	if a.ignore != nil {
+		n.doubts[len(n.doubts)-1].Detail += a.text(l, n.mapping.Sources != nil)
+	}
+}
+
+// describe lists values with their rows and money. ofSource names the source, and evidence is the
+// value whose first row is cited.
+func (c *surveyedColumn) describe(ofSource string, evidence *columnValue, values []*columnValue) string {
+	shown := values[:min(len(values), maxListed)]
+	if !slices.Contains(shown, evidence) {
+		shown = append(slices.Clip(shown), evidence)
+	}
+	var list []string
+	remedy := ""
+	for _, v := range shown {
+		text := fmt.Sprintf("%s (%s, %s", ledger.Quote(v.text), human.Count(v.all.rows, "row"), v.all.amount().FloatString(2))
+		if v.isMirrored {
+			text += ", most of which mirror an earlier payment"
+		}
+		list = append(list, text+")")
+		if err := tabular.CheckText(v.text); v.text == tabular.Faulty {
+			remedy = "; it has unreadable cells, such as errors or uncomputed formulas, so recalculate the workbook"
+		} else if err != nil {
+			remedy = "; the column is " + withRemedy(err).Error()
+		}
+	}
+	if len(shown) < len(values) || c.isPartial {
+		list = append(list, "and more")
+	}
+	return fmt.Sprintf("%s: the column %s%s has %s%s", cmp.Or(evidence.counted.first, evidence.first),
+		ledger.Quote(c.name), ofSource, strings.Join(list, ", "), remedy)
+}
+
+// bookedValues returns the values for "only". It returns a placeholder unless every value is known
+// to mean booked or unbooked, also in the rows that do not count, since "only" applies to them too.
+func (c *surveyedColumn) bookedValues() (booked []string) {
+	for _, v := range c.values {
+		switch {
+		case c.isPartial, !v.isAccepted && !c.isBooked(v) && !v.meaning.IsUnbooked():
+			return []string{config.FillIn}
+		case v.isAccepted || c.isBooked(v):
+			booked = append(booked, v.text)
+		}
+	}
+	if booked == nil || !areLiteral(booked) {
+		return []string{config.FillIn}
+	}
+	return booked
+}
+
+// nettedValues returns the values for "reversals". Neither a name nor mirrored rows suffice alone.
+func nettedValues(kinds []*columnValue) (netted []string) {
+	for _, v := range kinds {
+		if !v.isMirrored || !cell.MayBeReversal(v.text) {
+			return []string{config.FillIn}
+		}
+		netted = append(netted, v.text)
+	}
+	if !areLiteral(netted) {
+		return []string{config.FillIn}
+	}
+	return netted
+}
+
+// patternsFor returns the values for "ignore" that accept the rows with these values.
+func (c *surveyedColumn) patternsFor(values []*columnValue) (texts []string) {
+	for _, v := range values {
+		texts = append(texts, v.text)
+	}
+	if c.isPartial || !areLiteral(texts) {
+		return []string{"*"}
+	}
+	return texts
+}
+
+// areLiteral reports whether a line of a mapping can list exactly these values.
+func areLiteral(texts []string) bool {
+	return len(texts) <= maxListed && !slices.ContainsFunc(texts, func(text string) bool {
+		return (text != "" && !sniff.IsMappable(text)) || strings.Contains(text, "*") || text == tabular.Faulty
+	})
+}
+
+// text returns the advice for the mapping of l. hasSources says that the mapping has other layouts.
+func (a *advice) text(l *layout, hasSources bool) (text string) {
+	if hasSources && l.Name != columns.MainSource {
+		text = "; set the following keys in that source"
+	}
+	if a.only != nil {
+		text += "; to keep just the booked rows, " + setting("only", l.Only, a.only, false) +
+			", or list the other values under skip"
+	}
+	if a.hasReversed {
+		text += "; if rows undo other rows, keep them, and list their value under reversals"
+	}
+	if a.reversals != nil {
+		text += "; to net the kinds that undo payments, " + setting("reversals", l.Reversals, a.reversals, true)
+	}
+	if a.hasCurrencies {
+		text += "; map the amounts' currency as transactions.currency and add rates, " +
+			"or set currency to its code if all amounts are in one"
+	}
+	return text + "; if the rows are right as they are, " + setting("ignore", l.Ignore, a.ignore, true)
+}
+
+// setting advises a line for key that has both the mapping's present conditions and the added ones.
+// extends says that a column keeps its present values.
+func setting(key string, present, added []config.Condition, extends bool) string {
+	all := slices.Clone(present)
+	for _, c := range added {
+		at := slices.IndexFunc(all, func(old config.Condition) bool { return strings.EqualFold(old.Column, c.Column) })
+		switch {
+		case at < 0:
+			all = append(all, c)
+		case extends:
+			all[at].Values = slices.Concat(all[at].Values, c.Values)
+		default:
+			all[at] = c
+		}
+	}
+	if present != nil {
+		return "change the present key to " + sniff.FormatConditions(key, all)
+	}
+	return "add " + sniff.FormatConditions(key, all)
+}
