@@ -100,7 +100,7 @@ func (s Snapshot) history() Step {
 func (s Snapshot) dataStep() (next Step, needed bool) {
 	in := s.inputs()
 	awaited := in.Export == "" || s.Uploading
-	unscreened := !s.Record.Screened && s.Inputs.Export != ""
+	unscreened := s.Record.Checks < CurrentChecks && s.Inputs.Export != ""
 	outdated := s.stale() || s.Damaged || s.Record.Session != "" || unscreened
 	switch {
 	case s.Broken:

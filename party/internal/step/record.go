@@ -43,8 +43,11 @@ type Record struct {
 	Warnings warning.List `json:"warnings,omitzero"`
 
 	// Screened says that every finding which makes the sums wrong has raised an alarm. Releases up
-	// to 0.9.0 only warned of most, so their data are prepared again before a new attempt.
+	// to 0.9.0 only warned of most.
 	Screened bool `json:"screened,omitempty"`
+	// Checks is the version of the checks that the export has passed, or 0 in releases up to 0.10.0.
+	// Data with an earlier version than [CurrentChecks] are prepared again before a new attempt.
+	Checks int `json:"checks,omitempty"`
 
 	// Written describes the data files as they were built, by name. It omits totals.json, and is
 	// nil in releases up to 0.6.0.
@@ -78,6 +81,9 @@ type Record struct {
 	Attempt   Attempt      `json:"attempt,omitzero"`   // the bank's latest attempt
 	Announced Announcement `json:"announced,omitzero"` // the bank's latest event
 }
+
+// CurrentChecks is this release's [Record.Checks]. A release with new findings increments it.
+const CurrentChecks = 1
 
 // File identifies the content of a data file.
 type File struct {
@@ -159,7 +165,7 @@ func (r Record) Rebuilt(in Inputs, alarms alarm.List) Record {
 	next := Record{
 		Export: in.Export, Codes: in.Codes, Training: in.Training, Visible: in.Visible, Alarms: alarms,
 		Undated: r.Undated, Scored: r.Scored, Attempt: r.Attempt, Announced: r.Announced, Screened: true,
-		Reported: r.LastReport(),
+		Checks: CurrentChecks, Reported: r.LastReport(),
 	}
 	if r.Session != "" {
 		next.Scored = r.Export

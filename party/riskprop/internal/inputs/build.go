@@ -96,7 +96,9 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		found.alarms = append(found.alarms, s.alarms()...)
 	}
 	record := old.Rebuilt(next.Inputs, found.alarms)
-	record.Screened = old.Screened || next.Kind != step.Reuse
+	if next.Kind == step.Reuse {
+		record.Screened, record.Checks = old.Screened, old.Checks
+	}
 	record.Files = files
 	record.History = found.history
 	record.Warnings = found.warnings

@@ -87,7 +87,7 @@ func (b *Builder) request(month store.Month, out string) export.Request {
 }
 
 // Reproduces reports whether the month's export and mapping still give the files that record
-// describes, as they do after the user has merely added "dismiss" or "encoding". It prints nothing.
+// describes, as they do after the user has merely added a key such as "ignore". It prints nothing.
 func (b *Builder) Reproduces(ctx context.Context, record step.Record) bool {
 	stage, remove, err := b.stage(b.Month)
 	if err != nil {
@@ -126,6 +126,9 @@ func (b *Builder) earlierUse(month store.Month, dir string) (raised alarm.List, 
 	old, err := b.Folders.Record(month)
 	if err != nil || !old.Exists() {
 		return nil, err == nil && sessions != nil // the run's data were lost, so there is nothing to compare with
+	}
+	if sessions == nil && old.AwaitsPerson() && old.Alarms.OfKind(alarm.Doubt) != nil {
+		return nil, false // a finding, which may now be worded otherwise, has kept the month from serving
 	}
 	_, sameFiles := b.Exports.contentDigest(month, stored, old)
 	damaged := store.CheckData(stored, store.TransactionsFile) != nil

@@ -3,12 +3,17 @@ package inputs
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/config"
 	"riskprop/party/internal/step"
+	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/store"
 )
@@ -93,6 +98,9 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 		}
 		if want != "" && store.HashFile(filepath.Join(fresh, compared)) == want {
 			file := copyOf(filepath.Join(fresh, name), name)
+			if name == store.TotalsFile && record.Screened && record.Checks < step.CurrentChecks {
+				file.Text = func(w io.Writer) error { return writeFormerTotals(w, fresh, record.Alarms) }
+			}
 			file.BeforeRename = func(rebuilt, path string) error { // an edit may have shortened the file
 				return store.KeepData(path, rebuilt, path, record.Written[name], notify.Warn(b.Notifier.Hooks))
 			}
@@ -109,4 +117,23 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 	}
 	b.Folders.Stage(month, out.Dir)
 	return store.WriteRecord(out.Dir, record)
+}
+
+// writeFormerTotals writes the totals in dir with the caveats that an earlier release gave them. That
+// release had other findings, and raised one of alarms for each.
+func writeFormerTotals(w io.Writer, dir string, alarms alarm.List) error {
+	totals, err := store.DecodeTotals(dir)
+	if err != nil {
+		return err
+	}
+	fresh := totals.Caveats
+	totals.Caveats = nil
+	for _, a := range alarms.OfKind(alarm.Doubt, alarm.Doubling) {
+		c := store.Caveat{Kind: cmp.Or(a.Figure, config.OverlappingFiles), Message: a.Cause} // a Doubling has no name
+		if at := slices.IndexFunc(fresh, func(other store.Caveat) bool { return other.Kind == c.Kind }); at >= 0 {
+			c = fresh[at]
+		}
+		totals.Caveats = append(totals.Caveats, c)
+	}
+	return json.NewEncoder(w).Encode(totals)
 }

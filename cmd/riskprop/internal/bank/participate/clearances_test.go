@@ -145,7 +145,7 @@ func TestClearanceClosesOnlyListedAlerts(t *testing.T) {
 			c.closeOpen(localCases(month))
 			l.remove(localFolder(month))
 			if record := "alice/data/" + month + "/alice/monthly.json"; release == "0.9.0" {
-				newKeys := regexp.MustCompile(`,\s*"(screened|reported)": [^,\n]*`)
+				newKeys := regexp.MustCompile(`,\s*"(screened|checks|reported)": [^,\n]*`)
 				l.write(record, newKeys.ReplaceAllString(l.read(record), ""))
 			}
 			l.runTogether(month, founders()...)

@@ -1,12 +1,16 @@
 package participate_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 // addStatuses gives alice's payments of month the status booked, and appends a cash deposit with
@@ -21,9 +25,25 @@ func (l *league) addStatuses(month, status string) {
 // findings.
 func (l *league) asUnscreened(month string) {
 	name := "alice/data/" + month + "/alice/monthly.json"
-	keys := regexp.MustCompile(`(?s)"screened": true,|"alarms": \[.*?"\s*\],|"accepted": "[^"]*",`)
+	keys := regexp.MustCompile(`(?s)"screened": true,|"checks": 1,|"alarms": \[.*?"\s*\],|"accepted": "[^"]*",`)
 	l.write(name, keys.ReplaceAllString(l.read(name), ""))
 }
+
+// asOfRelease10 rewrites alice's record of month as release 0.10.0 wrote it, with the given alarms.
+func (l *league) asOfRelease10(month string, alarms ...string) {
+	l.asUnscreened(month)
+	list, _ := json.Marshal(alarms) // strings always marshal
+	keys := fmt.Sprintf(`{"screened": true, "alarms": %s,`, list)
+	name := "alice/data/" + month + "/alice/monthly.json"
+	l.write(name, strings.Replace(l.read(name), "{", keys, 1))
+}
+
+// formerFinding is the summary of a finding of release 0.10.0, and formerAlarm is its alarm.
+const (
+	formerFinding = "rows with different statuses all count as booked"
+	formerAlarm   = formerFinding + "; a --dry-run of that month shows the remedy; " +
+		"if the export is right, add dismiss: [mixed-statuses] to the mapping"
+)
 
 func TestFindingsRaiseAnAlarmInAFirstMonth(t *testing.T) {
 	long.Gate(t)
@@ -41,16 +61,19 @@ func TestFindingsRaiseAnAlarmInAFirstMonth(t *testing.T) {
 		}
 		return o.Alarms[0]
 	}
-	dismiss := regexp.MustCompile(`dismiss: \[.*\]`).FindString(alarm())
+	alarm()
 	alarm()
 	l.asUnscreened(month)
+	alarm()
+	l.asOfRelease10(month)
 	alarm()
 
 	details := l.start("alice", month, "--dry-run")
 	details.ends(cli.StatusFailed, "alarm")
-	only := regexp.MustCompile(`only: \{.*\}`).FindString(details.stderr)
+	only := regexp.MustCompile(`only: \{.*?\}`).FindString(details.stderr)
+	ignore := regexp.MustCompile(`ignore: \{.*?\}`).FindString(details.stderr)
 	original := l.read(mapping)
-	for setting, counts := range map[string]bool{dismiss: true, only: false} {
+	for setting, counts := range map[string]bool{ignore: true, only: false} {
 		l.write(mapping, original+setting+"\n")
 		if o := l.untilSession(month); o.Alarms != nil {
 			t.Errorf("%s: %q", setting, o.Alarms)
@@ -94,9 +117,9 @@ func TestFindingsStrandNoMonth(t *testing.T) {
 	}
 
 	l.step("a setting that changes no file", func(t *testing.T, l *league) {
-		l.write(mapping, withKey+"dismiss: [unbooked-rows]\n")
+		l.write(mapping, withKey+"ignore: {Status: [rejected], Absent: x}\n")
 		if log := done(l); strings.Contains(log, "--repeat") || strings.Contains(log, "Prepared") {
-			t.Errorf("dismiss is not silent: %s", log)
+			t.Errorf("ignore is not silent: %s", log)
 		}
 		l.write(mapping, withKey+"only: {Status: [booked]}\n")
 		if log := done(l); !strings.Contains(log, "--repeat") {
@@ -125,6 +148,25 @@ func TestFindingsStrandNoMonth(t *testing.T) {
 		l.wantFile(data, whole)
 	})
 
+	l.step("repair of the totals", func(t *testing.T, l *league) {
+		const totals = "alice/data/" + month + "/alice/totals.json"
+		l.write(mapping, withKey)
+		l.write(export, strings.ReplaceAll(utf8, "Ü", "\xdc"))
+		for _, alarms := range [][]string{{formerAlarm}, nil} {
+			l.asOfRelease10(month, alarms...)
+			l.truncate(data)
+			l.truncate(totals)
+			l.start("alice", month).ends(0, "done")
+			var want []store.Caveat
+			if alarms != nil {
+				want = append(want, store.Caveat{Kind: "mixed-statuses", Message: formerFinding})
+			}
+			if got := decoded[store.Totals](t, l.read(totals)).Caveats; !slices.Equal(got, want) {
+				t.Errorf("the caveats are %v, want %v", got, want)
+			}
+		}
+	})
+
 	l.step("repeat", func(t *testing.T, l *league) {
 		l.write(mapping, withKey)
 		l.write(export, strings.ReplaceAll(utf8, "Ü", "\xdc"))
@@ -147,13 +189,20 @@ func TestFindingsLeaveTheHistoryUsable(t *testing.T) {
 	l.export(month, 28, "alice")
 	l.addStatuses(history, "denied")
 	original := l.read(mapping)
-	l.write(mapping, original+"dismiss: [mixed-statuses]\n") // as if no release had known the finding
+	l.write(mapping, original+"ignore: {Status: denied}\n") // as if no release had known the finding
 	l.untilSession(month)
 	l.write(mapping, original+"encoding: utf-8\n")
 	if o := l.untilSession(month); o.Trained[history] != 6 {
 		t.Errorf("trained on %v", o.Trained)
 	}
 	l.start("alice", history).ends(cli.StatusFailed, "alarm") // its own run is new
+
+	// A month that an unaccepted finding has held back stays so when the finding is worded otherwise.
+	l.asOfRelease10(history, formerAlarm)
+	l.write(mapping, original+"dismiss: [mixed-statuses]\n")
+	if o := l.untilSession(month); o.Trained[history] != 0 {
+		t.Errorf("trained on %v", o.Trained)
+	}
 }
 
 // Reports train on a stored month whose ids are decomposed, however the labels spell them.
