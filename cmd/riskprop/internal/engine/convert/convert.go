@@ -11,10 +11,12 @@
 //  2. A paymentParser (parser.go) parses the row, using separate readers for accounts, amounts and
 //     times. Copies of the parser, called forks, run in parallel (batch.go).
 //  3. A booker (booker.go) adds the row to the journal unless it is a duplicate. It also detects
-//     table structures that a mapping cannot describe (shapes.go).
+//     table structures that a mapping cannot describe (shapes.go), and collects the values of the
+//     other columns (survey.go).
 //  4. After the last file, unknown banks are resolved, reversals are netted, and the banks that
 //     get a folder are chosen (network.go). A list of scores is then matched with their accounts
-//     (scores.go). Findings that make the sums wrong stop the conversion here (doubts.go).
+//     (scores.go). Findings that make the sums wrong stop the conversion here (doubts.go,
+//     advice.go).
 //  5. Each bank's figures are compared with last month's (figures.go, previous.go).
 //  6. The payments are summed by period (periods.go) and written (output.go).
 //  7. A [Result] summarizes the conversion, with warnings about suspect data (warnings.go).

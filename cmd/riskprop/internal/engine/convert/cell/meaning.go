@@ -6,6 +6,8 @@ import (
 	"sync"
 	"unicode"
 
+	"golang.org/x/text/unicode/norm"
+
 	"riskprop/party/ledger/tabular"
 )
 
@@ -33,37 +35,48 @@ func (m Meaning) IsBooked() bool { return m == Booked || m == Approved }
 // IsUnbooked reports whether m says that no money has moved.
 func (m Meaning) IsUnbooked() bool { return m == Pending || m == Failed || m == Refused }
 
-// spellings returns words as tabular.Fold normalizes them. It adds their feminine forms, and the
-// forms that remain of text that is not UTF-8, since an unused column may have any encoding.
-func spellings(words string) (all []string) {
-	isAccented := func(r rune) bool { return r > unicode.MaxASCII }
+// forms returns words, with their feminine forms.
+func forms(words string) (all []string) {
 	for word := range strings.FieldsSeq(words) {
-		all = append(all, tabular.Fold(word))
-		if rest := strings.Join(strings.FieldsFunc(word, isAccented), ""); len(rest) > 4 { // or it may be a name
-			all = append(all, tabular.Fold(rest))
-		}
+		all = append(all, word)
 		if stem, found := strings.CutSuffix(word, "o"); found && len(word) > 6 {
-			all = append(all, tabular.Fold(stem)+"a")
+			all = append(all, stem+"a")
 		} else if strings.HasSuffix(word, "é") {
-			all = append(all, tabular.Fold(word)+"e")
+			all = append(all, word+"e")
 		}
 	}
-	return slices.Compact(all)
+	return all
 }
 
-// valueMeanings returns the meanings of values, which tabular.Fold has normalized.
+// appendKey appends the form in which text is looked up: its ASCII letters and digits in lower case,
+// with a question mark for each run of other characters. The key is thus cheap, and is the same in
+// most encodings, which an unused column may have.
+func appendKey(key []byte, text string) []byte {
+	for i, c := range []byte(text) {
+		if lower := c | ' '; IsDigit(c) || (lower >= 'a' && lower <= 'z') {
+			key = append(key, lower)
+		} else if c > unicode.MaxASCII && (i == 0 || text[i-1] <= unicode.MaxASCII) {
+			key = append(key, '?')
+		}
+	}
+	return key
+}
+
+// valueMeanings returns the meanings of values, by their keys.
 var valueMeanings = sync.OnceValue(func() map[string]Meaning {
 	meanings := make(map[string]Meaning)
-	for _, entry := range vocabulary {
-		for _, word := range spellings(entry.words) {
-			meanings[word] = entry.asValue
-			for subject := range strings.FieldsSeq(subjectWords) {
-				meanings[subject+word] = entry.asValue
+	add := func(prefixes, word string, m Meaning) {
+		for _, spelling := range []string{word, norm.NFD.String(word), tabular.Fold(word)} {
+			for prefix := range strings.SplitSeq(prefixes, " ") {
+				meanings[string(appendKey([]byte(prefix), spelling))] = m
 			}
-			for negation := range strings.FieldsSeq(negationWords) {
-				if entry.asFlag.IsBooked() { // a later entry may be more specific
-					meanings[negation+word] = entry.asFlag.negated()
-				}
+		}
+	}
+	for _, entry := range vocabulary {
+		for _, word := range forms(entry.words) {
+			add(" "+subjectWords, word, entry.asValue)
+			if entry.asFlag.IsBooked() { // a later entry may be more specific
+				add(negationWords, word, entry.asFlag.negated())
 			}
 		}
 	}
@@ -86,26 +99,40 @@ func MeaningOf(text string) Meaning {
 	if text == "" || IsDigit(text[0]) {
 		return Unknown
 	}
-	if len(text) <= longest {
-		if m := valueMeanings()[tabular.Fold(text)]; m != Unknown {
-			return m
-		}
+	lookUp := func(text string) Meaning { return valueMeanings()[string(appendKey(make([]byte, 0, longest), text))] }
+	text = text[:min(len(text), longest)]
+	if m := lookUp(text); m != Unknown {
+		return m
 	}
-	if end := strings.IndexFunc(text[:min(len(text), longest)], startsReason); end > 0 {
-		if m := valueMeanings()[tabular.Fold(text[:end])]; m.IsAdverse() {
-			return m
-		}
+	if end := strings.IndexFunc(text, startsReason); end > 0 && lookUp(text[:end]).IsAdverse() {
+		return lookUp(text[:end])
 	}
 	return Unknown
 }
 
-func startsReason(r rune) bool { return r == '|' || (unicode.IsPunct(r) && r != '\'' && r != '&') }
+func startsReason(r rune) bool { return unicode.IsSymbol(r) || (unicode.IsPunct(r) && r != '\'' && r != '&') }
 
 var (
 	namesReversal = Matcher(reversalWords + "|" + wordsFor(Reversed))
 	namesRefund   = Matcher(refundWords)
 	namesOwn      = Matcher(ownPaymentWords)
 )
+
+// anyOf returns a pattern that matches any of words, as tabular.Fold normalizes them. Fold drops an
+// accented letter that is not UTF-8, so these are optional.
+func anyOf(words string) string {
+	var pattern strings.Builder
+	for _, word := range forms(words) {
+		pattern.WriteByte('|')
+		for _, r := range word {
+			pattern.WriteString(tabular.Fold(string(r)))
+			if r > unicode.MaxASCII && len(word) > 6 { // the rest of a short word is too common
+				pattern.WriteByte('?')
+			}
+		}
+	}
+	return pattern.String()[1:]
+}
 
 // wordsFor returns a pattern for the words that have the meaning m as the name of a flag.
 func wordsFor(m Meaning) string {

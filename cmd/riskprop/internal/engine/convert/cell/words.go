@@ -1,9 +1,7 @@
 package cell
 
-import "strings"
-
 // This file has all the words by which columns are judged. Words are separated by spaces, and
-// compared as by tabular.Fold, so a hyphen joins the words of a phrase.
+// compared without case and punctuation, so a hyphen joins the words of a phrase.
 
 // vocabulary gives the meaning of each word as the value of a cell, and as the name of a flag.
 var vocabulary = []struct {
@@ -94,6 +92,3 @@ const removalWords = `cleared clearance removed removal delisted delisting delet
 
 // listStatusWords are statuses of a listed account, besides the labels that tabular knows.
 const listStatusWords = `active escalated filed resolved archived draft frozen dormant aktiv erledigt actief actif`
-
-// anyOf returns a pattern that matches any of words, in any of their [spellings].
-func anyOf(words string) string { return strings.Join(spellings(words), "|") }

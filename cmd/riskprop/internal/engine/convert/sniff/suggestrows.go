@@ -77,9 +77,8 @@ func (d *draft) reversalKinds(kinds, when *profile) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	compared := slices.DeleteFunc(slices.Clone(d.columns), func(c *profile) bool {
-		return !slices.Contains([]string{"source", "destination", "account", "counterparty", "amount", "debit", "credit"}, c.key)
-	})
+	keys := []string{"source", "destination", "account", "counterparty", "amount", "debit", "credit"}
+	compared := slices.DeleteFunc(slices.Clone(d.columns), func(c *profile) bool { return !slices.Contains(keys, c.key) })
 	key := func(row int) string { return strings.Join(valuesIn(compared, row), "\x00") }
 	days := d.days(when)
 	first := make(map[string]cell.Day)
