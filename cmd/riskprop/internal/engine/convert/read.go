@@ -149,7 +149,8 @@ type scanner struct {
 
 // scanList calls add for each row. Alike problems are recorded once, with their number.
 func (s *scanner) scanList(ctx context.Context, add func()) error {
-	problems, ofRow, alike := s.row.problems, new(ledger.Problems), make(alikeProblems)
+	problems, ofRow := s.row.problems, new(ledger.Problems)
+	alike := make(alikeProblems)
 	s.row.problems = ofRow
 	defer func() { s.row.problems = problems }()
 	s.step.report(0, 1)

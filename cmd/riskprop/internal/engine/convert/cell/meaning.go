@@ -110,7 +110,9 @@ func MeaningOf(text string) Meaning {
 	return Unknown
 }
 
-func startsReason(r rune) bool { return unicode.IsSymbol(r) || (unicode.IsPunct(r) && r != '\'' && r != '&') }
+func startsReason(r rune) bool {
+	return unicode.IsSymbol(r) || (unicode.IsPunct(r) && r != '\'' && r != '&')
+}
 
 var (
 	namesReversal = Matcher(reversalWords + "|" + wordsFor(Reversed))

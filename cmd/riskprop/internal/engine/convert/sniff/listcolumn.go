@@ -124,7 +124,7 @@ func (c *listColumn) isVerdict() bool { return namesVerdict(c.folded) }
 func (c *listColumn) harmlessValues(isAccount func(string) bool) func(string) bool {
 	isIndex := c.field == 0 && c.folded == "" // data frames write their row numbers there
 	isNeutral := func(text string) bool { return isNeutralText(text) && !isAccount(text) }
-	isFirst := func(text string) bool { return strings.EqualFold(text, c.values[0]) }
+	isFirst := func(text string) bool { return tabular.Fold(text) == tabular.Fold(c.values[0]) }
 	switch {
 	case c.isFreeText():
 		return anyText
