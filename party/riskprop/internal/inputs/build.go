@@ -99,10 +99,13 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	if next.Kind == step.Reuse {
 		record.Screened, record.Checks = old.Screened, old.Checks
 	}
+	if month != b.Month && sameFiles { // see earlierUse; its own run prepares the month again anyway
+		record.Checks = old.Checks
+	}
 	record.Files = files
 	record.History = found.history
 	record.Warnings = found.warnings
-	if sameFiles || (old.Accepted != "" && samePayments(dir, b.Folders.Dir(month))) {
+	if sameFiles || (old.Accepted != "" && b.samePayments(month, dir, old)) {
 		b.carryOverAcceptance(month, dir, old, &record)
 	}
 	if s != nil {
@@ -190,14 +193,18 @@ func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Re
 	if record.Alarms != nil && !slices.ContainsFunc(record.Alarms, isNew) {
 		record.Accepted = old.Accepted
 	}
-	if earlier && !samePayments(dir, b.Folders.Dir(month)) {
+	if earlier && !b.samePayments(month, dir, old) {
 		b.Notifier.WarnOnce("the current mapping and bank codes change the payments of %s: "+
 			"if the mapping is only for later months, add the old layout under sources, with files: \"%[1]s/*\"", month)
 	}
 }
 
-// samePayments reports whether folders a and b have identical transactions files.
-func samePayments(a, b string) bool {
+// samePayments reports whether the folder dir has the transactions file that month's folder had when
+// it was written with the record old.
+func (b *Builder) samePayments(month store.Month, dir string, old step.Record) bool {
 	hash := func(dir string) string { return store.HashFile(filepath.Join(dir, store.TransactionsFile)) }
-	return hash(a) == hash(b)
+	if written := old.Written[store.TransactionsFile].Hash; written != "" {
+		return hash(dir) == written
+	}
+	return hash(dir) == hash(b.Folders.Dir(month))
 }

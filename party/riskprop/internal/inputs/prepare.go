@@ -124,15 +124,19 @@ func (b *Builder) earlierUse(month store.Month, dir string) (raised alarm.List, 
 	}
 	stored := b.Folders.Dir(month)
 	old, err := b.Folders.Record(month)
-	if err != nil || !old.Exists() {
-		return nil, err == nil && sessions != nil // the run's data were lost, so there is nothing to compare with
+	if err != nil || !old.Exists() { // the data were lost, so there is nothing to compare with
+		current, _ := b.Folders.Record(b.Month)
+		_, hasTrained := current.Trained[string(month)]
+		return nil, err == nil && (sessions != nil || (hasTrained && current.Checks < step.CurrentChecks))
 	}
 	if sessions == nil && old.AwaitsPerson() && old.Alarms.OfKind(alarm.Doubt) != nil {
 		return nil, false // a finding, which may now be worded otherwise, has kept the month from serving
 	}
 	_, sameFiles := b.Exports.contentDigest(month, stored, old)
 	damaged := store.CheckData(stored, store.TransactionsFile) != nil
-	return old.Alarms, sameFiles && (damaged || samePayments(dir, stored))
+	// A mapping that settles one new finding changes the payments, but must not raise the others.
+	isFormerHistory := month != b.Month && old.Checks < step.CurrentChecks
+	return old.Alarms, sameFiles && (damaged || isFormerHistory || b.samePayments(month, dir, old))
 }
 
 // TryExport checks that the month's export can be converted. It returns any alarms and discards the

@@ -205,6 +205,40 @@ func TestFindingsLeaveTheHistoryUsable(t *testing.T) {
 	}
 }
 
+// History of an earlier release gets no alarm for a new finding, whatever makes it be prepared again.
+func TestFormerHistoryGetsNoNewAlarm(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const history, month, mapping = "2025-01", "2025-02", "alice/mapping.yaml"
+	const export, data = "alice/exports/" + history + "/payments.csv", "alice/data/" + history
+	l := newLeague(t)
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	l.label(reportsOf(0, 5, history+"-10"))
+	for _, m := range []string{history, month} {
+		l.export(m, 28, "alice")
+		l.addStatuses(m, "booked")
+	}
+	l.write(export, l.read(export)+history+"-03,,,"+accountOf("alice", 0)+",ALICNL2A,7,cash,denied\n"+
+		history+"-03,"+accountOf("alice", 0)+",ALICNL2A,,,9000000,transfer,booked\n")
+	original := l.read(mapping)
+	l.write(mapping, original+"ignore: {Status: denied}\ndismiss: [lost-payees]\n")
+	l.untilSession(month)
+	l.asOfRelease10(history)
+	trains := func(settings string) {
+		t.Helper()
+		l.write(mapping, original+settings+"\n")
+		if o := l.untilSession(month); o.Trained[history] != 6 {
+			t.Errorf("%s: trained on %v", settings, o.Trained)
+		}
+	}
+	trains("only: {Status: booked}")
+	trains("ignore: {Status: denied}")
+
+	l.asOfRelease10(month)
+	l.remove(data)
+	trains("")
+}
+
 // Reports train on a stored month whose ids are decomposed, however the labels spell them.
 func TestTrainingOnDecomposedIDs(t *testing.T) {
 	long.Gate(t)

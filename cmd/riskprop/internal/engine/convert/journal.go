@@ -104,7 +104,13 @@ func (j *journal) renumber(moved []uint32) {
 // self-payments and payments without a payee.
 func (j *journal) net(kinds []kind, keepWithdrawals bool) {
 	j.payments = addUp(j.payments, byPair)
-	for pair := range pairsIn(j.payments) {
+	for rest := j.payments; len(rest) > 0; {
+		size := 1
+		for size < len(rest) && rest[size].pair() == rest[0].pair() {
+			size++
+		}
+		pair := rest[:size]
+		rest = rest[size:]
 		j.netter.dropMirrored(pair)
 		for i := range pair {
 			if r := &pair[i]; r.flags&reverses != 0 && r.amount > 0 {

@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"iter"
 	"math"
 	"slices"
 	"sort"
@@ -40,22 +39,6 @@ type payment struct {
 // pair returns a key for b's two accounts that is independent of direction.
 func (b *booking) pair() uint64 {
 	return uint64(min(b.source, b.destination))<<32 | uint64(max(b.source, b.destination))
-}
-
-// pairsIn yields the payments between each two accounts. payments must be sorted [byPair].
-func pairsIn(payments []payment) iter.Seq[[]payment] {
-	return func(yield func([]payment) bool) {
-		for rest := payments; len(rest) > 0; {
-			size := 1
-			for size < len(rest) && rest[size].pair() == rest[0].pair() {
-				size++
-			}
-			if !yield(rest[:size]) {
-				return
-			}
-			rest = rest[size:]
-		}
-	}
 }
 
 // rangeSize is the number of items, such as payments or accounts, per parallel task.
