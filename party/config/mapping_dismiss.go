@@ -33,7 +33,8 @@ func (m *yamlMap) dismissed() []string {
 	retired := []string{"unbooked-rows", "reversed-rows", "reversal-kinds", "mixed-statuses"}
 	return m.texts("dismiss", len(names)+len(retired), func(name string) error {
 		if !slices.Contains(names, name) && !slices.Contains(retired, name) {
-			return errors.New("this must be one of " + strings.Join(names, ", "))
+			return errors.New("this must be one of " + strings.Join(names, ", ") +
+				"; a finding about a column is settled with ignore")
 		}
 		return nil
 	})

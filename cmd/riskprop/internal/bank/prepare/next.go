@@ -49,8 +49,8 @@ func (o Options) commandLine(out string) string {
 	for _, path := range o.Scores {
 		words = append(words, "--scores", human.ShellWord(path))
 	}
-	if o.ScoreColumn != "" {
-		words = append(words, "--score-column", human.ShellWord(o.ScoreColumn))
+	for _, choice := range o.ScoreColumn {
+		words = append(words, "--score-column", human.ShellWord(choice))
 	}
 	if o.Learn {
 		words = append(words, "--learn")

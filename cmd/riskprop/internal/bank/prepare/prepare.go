@@ -34,7 +34,7 @@ type Options struct {
 	Bank        config.Name  `placeholder:"NAME" help:"Bank that the files belong to. Omit it for a pooled file of several banks."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. The largest are chosen; if the data name no banks, accounts are split among this many."`
 	Scores      []string     `placeholder:"FILE" sep:"none" help:"Where the risk starts: a table of accounts with a score from 0 to 1, or a list of suspects' ids."`
-	ScoreColumn string       `placeholder:"NAME" help:"The column of --scores that marks the suspects or has the scores, NAME=VALUE,... to choose rows by their values, or none if every listed account is a suspect."`
+	ScoreColumn []string     `placeholder:"NAME" sep:"none" help:"The column of --scores that marks the suspects or has the scores, or none if every listed account is a suspect. NAME=VALUE,... chooses the rows that count, and can be given as well."`
 	Learn       bool         `help:"With a list of suspects in --scores: train each bank's model on its suspects, and give the other accounts the model's scores."`
 	Days        bool         `help:"Aggregate payments by day instead of by period. Adds the columns day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`
@@ -59,7 +59,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if o.Learn && cmp.Or(o.Scores...) == "" {
 		return errors.New("--learn needs suspects to train on: list their ids in a file, and add --scores FILE")
 	}
-	if o.ScoreColumn != "" && cmp.Or(o.Scores...) == "" {
+	if cmp.Or(o.ScoreColumn...) != "" && cmp.Or(o.Scores...) == "" {
 		return errors.New("--score-column needs a list: add --scores FILE")
 	}
 	if o.Encoding != "" && !o.Suggest {
@@ -140,7 +140,7 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string, stage st
 		return nil, fmt.Errorf("--banks must be between 1 and %d, got %d", schema.MaxMembers, o.Banks)
 	}
 	job := convert.Job{
-		Files: files, Scores: cmp.Or(o.Scores...), ScoreColumn: o.ScoreColumn,
+		Files: files, Scores: cmp.Or(o.Scores...), ScoreColumns: o.ScoreColumn,
 		Mapping: mapping, Preset: o.From, Invited: o.Invitation != "",
 		Bank: string(o.Bank), Banks: o.Banks, Out: string(o.Out), Stage: stage, Previous: string(o.Previous),
 		Days: o.Days, Serial: o.Serial, ControlRows: o.ControlRows.value, ControlSum: o.ControlSum.value,

@@ -111,8 +111,8 @@ func reportAtZero(u *ui.UI, list *convert.ScoreList, trained models) {
 		state = "at 0 for training, so they are not suspects"
 	}
 	subject := "The column " + list.Column
-	if list.Chooser != "" {
-		subject = "With the rows chosen by " + list.Chooser + ", the list"
+	if list.HasChoice {
+		subject = "With your choice of rows, the list"
 	}
 	u.Say("%s leaves %d of %s %s.", subject, list.AtZero, human.Count(list.Matched, "matched account"), state)
 }

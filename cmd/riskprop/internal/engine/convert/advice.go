@@ -16,7 +16,7 @@ import (
 )
 
 // maxListed is the number of a column's values that a message lists.
-const maxListed = 12
+const maxListed = 20
 
 // advice collects the lines for a mapping that settle the doubts about a layout's columns. Each key
 // gets one line for all columns, since a mapping cannot repeat it.
@@ -30,44 +30,47 @@ type advice struct {
 // The last doubt has the advice for all of them.
 func (n *network) doubtColumns(l *layout) {
 	var a advice
+	// If the payment's own status says that all rows are booked, another column may be about something else.
+	isContradicted := slices.ContainsFunc(l.surveyed, func(c *surveyedColumn) bool {
+		return c.Topic == cell.Status && len(c.counted(c.isBooked)) == len(c.values) && c.values != nil
+	})
 	for _, c := range l.surveyed {
 		var found []*columnValue
-		doubt := func(kind, summary string, evidence, listed []*columnValue) {
+		doubt := func(kind, summary string, evidence []*columnValue) {
 			found = append(found, evidence...)
 			n.doubts = append(n.doubts, Doubt{Kind: kind, Summary: summary, caveat: summary, IsOfColumn: true,
-				Detail: c.describe(n.ofSource(l), evidence[0], listed)})
+				Detail: c.describe(n.ofSource(l), evidence)})
 		}
 		slices.SortStableFunc(c.values, func(a, b *columnValue) int { return b.all.rows - a.all.rows })
 		if values := c.doubtfulStatuses(); len(values) > 0 {
-			doubt("payment-status", "rows count although a column says that they may not be booked payments",
-				values, c.values)
-			a.only = append(a.only, config.Condition{Column: c.name, Values: c.bookedValues()})
+			doubt("payment-status", "rows count although a column says that they may not be booked payments", values)
+			a.only = append(a.only, config.Condition{Column: c.name, Values: c.bookedValues(isContradicted)})
 			a.hasReversed = a.hasReversed ||
 				slices.ContainsFunc(values, func(v *columnValue) bool { return v.meaning == cell.Reversed })
 		}
 		if kinds := c.reversalKinds(); len(kinds) > 0 {
-			doubt("payment-kind", "rows count as payments although they may undo other payments", kinds, kinds)
+			doubt("payment-kind", "rows count as payments although they may undo other payments", kinds)
 			a.reversals = append(a.reversals, config.Condition{Column: c.name, Values: nettedValues(kinds)})
 		}
 		if values := c.mixedCurrencies(); len(values) > 0 && !l.statesCurrency {
-			doubt("payment-currency", "amounts are added up although a column has several currencies", values, c.values)
+			doubt("payment-currency", "amounts are added up although a column has several currencies", values)
 			a.hasCurrencies = true
 		}
 		if found != nil {
-			a.ignore = append(a.ignore, config.Condition{Column: c.name, Values: c.patternsFor(found)})
+			a.ignore = append(a.ignore, config.Condition{Column: c.name, Values: ignoredValues(found)})
 		}
 	}
 	if a.ignore != nil {
-		n.doubts[len(n.doubts)-1].Detail += a.text(l, n.mapping.Sources != nil)
+		n.doubts[len(n.doubts)-1].Detail += a.text(l, n.mapping)
 	}
 }
 
-// describe lists values with their rows and money. ofSource names the source, and evidence is the
-// value whose first row is cited.
-func (c *surveyedColumn) describe(ofSource string, evidence *columnValue, values []*columnValue) string {
-	shown := values[:min(len(values), maxListed)]
-	if !slices.Contains(shown, evidence) {
-		shown = append(slices.Clip(shown), evidence)
+// describe lists all of the column's values with their rows and money or, if they are many, those
+// that are evidence. ofSource names the source.
+func (c *surveyedColumn) describe(ofSource string, evidence []*columnValue) string {
+	shown := c.values
+	if len(shown) > maxListed {
+		shown = evidence[:min(len(evidence), maxListed)]
 	}
 	var list []string
 	remedy := ""
@@ -83,19 +86,19 @@ func (c *surveyedColumn) describe(ofSource string, evidence *columnValue, values
 			remedy = "; the column is " + withRemedy(err).Error()
 		}
 	}
-	if len(shown) < len(values) || c.isPartial {
+	if len(shown) < len(c.values) {
 		list = append(list, "and more")
 	}
-	return fmt.Sprintf("%s: the column %s%s has %s%s", cmp.Or(evidence.counted.first, evidence.first),
+	return fmt.Sprintf("%s: the column %s%s has %s%s", cmp.Or(evidence[0].counted.first, evidence[0].first),
 		ledger.Quote(c.name), ofSource, strings.Join(list, ", "), remedy)
 }
 
 // bookedValues returns the values for "only". It returns a placeholder unless every value is known
 // to mean booked or unbooked, also in the rows that do not count, since "only" applies to them too.
-func (c *surveyedColumn) bookedValues() (booked []string) {
+func (c *surveyedColumn) bookedValues(isContradicted bool) (booked []string) {
 	for _, v := range c.values {
 		switch {
-		case c.isPartial, !v.isAccepted && !c.isBooked(v) && !v.meaning.IsUnbooked():
+		case c.isPartial, isContradicted, !v.isAccepted && !c.isBooked(v) && !v.meaning.IsUnbooked():
 			return []string{config.FillIn}
 		case v.isAccepted || c.isBooked(v):
 			booked = append(booked, v.text)
@@ -121,12 +124,12 @@ func nettedValues(kinds []*columnValue) (netted []string) {
 	return netted
 }
 
-// patternsFor returns the values for "ignore" that accept the rows with these values.
-func (c *surveyedColumn) patternsFor(values []*columnValue) (texts []string) {
+// ignoredValues returns the values for "ignore" that accept the rows with these values.
+func ignoredValues(values []*columnValue) (texts []string) {
 	for _, v := range values {
 		texts = append(texts, v.text)
 	}
-	if c.isPartial || !areLiteral(texts) {
+	if !areLiteral(texts) {
 		return []string{"*"}
 	}
 	return texts
@@ -139,17 +142,20 @@ func areLiteral(texts []string) bool {
 	})
 }
 
-// text returns the advice for the mapping of l. hasSources says that the mapping has other layouts.
-func (a *advice) text(l *layout, hasSources bool) (text string) {
-	if hasSources && l.Name != columns.MainSource {
-		text = "; set the following keys in that source"
+// text returns the advice for l, which is a layout of m.
+func (a *advice) text(l *layout, m *config.Map) (text string) {
+	if m.Dismiss != nil {
+		text = "; dismiss does not settle this"
+	}
+	if m.Sources != nil && l.Name != columns.MainSource {
+		text += "; set the following keys in that source"
+	}
+	if a.hasReversed {
+		text += "; a row that undoes another must be kept, and its value listed under reversals, or the other would count"
 	}
 	if a.only != nil {
 		text += "; to keep just the booked rows, " + setting("only", l.Only, a.only, false) +
 			", or list the other values under skip"
-	}
-	if a.hasReversed {
-		text += "; if rows undo other rows, keep them, and list their value under reversals"
 	}
 	if a.reversals != nil {
 		text += "; to net the kinds that undo payments, " + setting("reversals", l.Reversals, a.reversals, true)

@@ -15,6 +15,7 @@ type booker struct {
 	branches *branchTable
 	kinds    *kindTable
 	findings *findings
+	mirrors  *mirrors
 	surveyed []surveyedField
 	checker  duplicateChecker
 
@@ -59,6 +60,9 @@ func (b *booker) book(r *parsedRow) {
 	}
 	if affectsSums && !isReversal {
 		b.recordPayee(p)
+	}
+	if !isReversal && b.row.has(columns.Kind) {
+		b.mirrors.add(&p)
 	}
 	// Add p even if it is outside the date range, since a reversal may match it.
 	b.journal.add(b.row, p)

@@ -74,10 +74,10 @@ type Job struct {
 	Days     bool   // add up payments by day instead of by period
 	Serial   bool   // parse sequentially, as a reference for tests
 
-	// ScoreColumn is the column of Scores that has the scores or marks the suspects, "none" if
-	// all its accounts are suspects, or "COLUMN=VALUE,..." to choose the rows that count. If it is
-	// empty, the header must settle the question.
-	ScoreColumn string
+	// ScoreColumns may name the column of Scores that has the scores or marks the suspects, or "none"
+	// if there is none. Otherwise the header must settle the question. Each entry of the form
+	// "COLUMN=VALUE,..." limits the rows that count.
+	ScoreColumns []string
 
 	// KeepDoubtful turns a [Doubt] from a problem into a warning. The caller must then have a
 	// person review [Result.Doubts].

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -31,7 +32,8 @@ type cursor struct {
 	used   []int         // fields in which two rows must agree to be identical
 	blanks cellCache     // results of isMissingMark
 
-	isScoreList bool // the table is [Job.Scores]
+	isScoreList bool   // the table is [Job.Scores]
+	listRemedy  string // for such a table, the advice if a score is invalid
 
 	// network.watch sets these fields in order to inspect columns beyond the mapped ones.
 	shapes *sniff.Detector
@@ -210,10 +212,7 @@ func (c *cursor) score() string {
 	text := c.text(columns.ListScore)
 	x, err := tabular.ParseScore(text)
 	if err != nil || x < 0 || x > 1 {
-		remedy := "remove accounts.score from the mapping to score by cash"
-		if c.isScoreList {
-			remedy = sniff.ChooseColumn
-		}
+		remedy := cmp.Or(c.listRemedy, "remove accounts.score from the mapping to score by cash")
 		c.fail(columns.ListScore, "the score must be between 0 and 1 (rescale the column, or "+remedy+")")
 	}
 	text = strings.Replace(text, ",", ".", 1)

@@ -87,7 +87,7 @@ func TestListInAnotherEncoding(t *testing.T) {
 		{"a\x00c\x00c\x00o\x00u\x00n\x00t\x00 / \x00K\x002\x00", ""},
 	} {
 		options := writeScores(t, plainMap+"encoding: windows-1252", "", lines(c[0]))
-		options.ScoreColumn = c[1]
+		options.ScoreColumn = []string{c[1]}
 		o := runWith(t, options)
 		if o.err == nil || !strings.Contains(o.said(), "save the file as UTF-8") ||
 			strings.Contains(o.said(), "encoding: ") {

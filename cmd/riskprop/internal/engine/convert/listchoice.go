@@ -9,18 +9,14 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// rowChooser applies --score-column COLUMN=VALUE,... to the rows of a list. A nil rowChooser
-// chooses every row.
+// rowChooser applies one --score-column COLUMN=VALUE,... to the rows of a list.
 type rowChooser struct {
-	*sniff.RowChoice
+	sniff.RowChoice
 	isMatched map[string]bool // by value
 }
 
 // chooses reports whether row has one of the chosen values.
-func (c *rowChooser) chooses(row []string) (chosen bool) {
-	if c == nil {
-		return true
-	}
+func (c rowChooser) chooses(row []string) (chosen bool) {
 	text := row[c.Field]
 	for _, value := range c.Values {
 		pattern := config.FoldValue(strings.TrimSpace(value))
@@ -32,7 +28,7 @@ func (c *rowChooser) chooses(row []string) (chosen bool) {
 }
 
 // review warns of the values that no row of file has, or records a problem if that is true of all.
-func (c *rowChooser) review(file string, problems *ledger.Problems, log Logger) {
+func (c rowChooser) review(file string, problems *ledger.Problems, log Logger) {
 	var unmatched []string
 	for _, value := range c.Values {
 		if !c.isMatched[value] {

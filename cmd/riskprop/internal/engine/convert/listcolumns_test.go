@@ -13,11 +13,12 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// withColumn converts pooledPayments with a list and --score-column, unless column is empty.
+// withColumn converts pooledPayments with a list and --score-column, unless column is empty. " & "
+// separates several flags.
 func withColumn(t *testing.T, list, column string) outcome {
 	t.Helper()
 	options := writeScores(t, plainMap, "", list)
-	options.ScoreColumn = column
+	options.ScoreColumn = strings.Split(column, " & ")
 	return runWith(t, options)
 }
 
@@ -64,13 +65,15 @@ func TestUndecidedLists(t *testing.T) {
 		"K1,2026-01-03, / K2,2026-01-04,no":                   "column 3",
 
 		// Constant text may be a yes, a no or a status. One row does not show that it is constant.
-		"account,reported / K1,yes / K2,Yes":        "reported",
-		"account,zweryfikowany / K1,tak / K2,tak":   "zweryfikowany",
-		"account,reported / K1,no / K2,no":          "reported",
-		"account,state / K1,closed / K2,closed":     "state",
-		"account,stage / K1,Rejected / K2,Rejected": "stage",
-		"account,decision / K1,keep / K2,keep":      "decision",
-		"account,reason / K1,mule / K2,":            "reason",
+		"account,reported / K1,yes / K2,Yes":                               "reported",
+		"account,zweryfikowany / K1,tak / K2,tak":                          "zweryfikowany",
+		"account,reported / K1,no / K2,no":                                 "reported",
+		"account,state / K1,closed / K2,closed":                            "state",
+		"account,stage / K1,Rejected / K2,Rejected":                        "stage",
+		"account,decision / K1,keep / K2,keep":                             "decision",
+		"account,reason / K1,mule / K2,":                                   "reason",
+		"account,role / K1,victim / K2,victim":                             "role",
+		"account,p" + numbered(" / K1,High (0.%d) / K2,Low (0.0%[1]d)", 3): "p",
 		// Different texts are harmless only in five rows, and if none says no or is an account.
 		"account,note / K1,a1 / K2,b1 / K1,c1 / K2,d1":                 "note",
 		"account,note / K1,a1 / K2,b1 / K1,c1 / K2,d1 / K1,a1":         "note",
@@ -105,6 +108,7 @@ func TestHarmlessListColumns(t *testing.T) {
 		"account,note, / K2,,",
 		"account,source,reason / K2,FIU,mule / K2,fiu,mule",
 		"account,Customer Name,case" + numbered(" / K2,Released Motors %d,C-%[1]d", 5),
+		"account,score,security_clearance,prior_false_positives,level / K2,1,secret,2,3",
 		"account,score,cleared balance,note / K2,1,12.50,not cleared / K1,0,3.00,false positive",
 		"case_no,account / 501,K2",
 		",account / 0,K2",
@@ -148,14 +152,18 @@ func TestScoreColumnOverrides(t *testing.T) {
 		{"account,status / K1,Removed / K2,Active", "Status=active", 0, 1},
 		{"account,status / K1,New / K2,Open", "status=New, Open", 1, 1},
 		{"account,status / K1,Closed / K2,\"Filed, late\"", "status=filed*", 0, 1},
-		{"account,status / K1,Removed / K2, / K1,Active", "status=Active,", 1, 1},
+		{"account,status / K2, / K1,Active", "status=Active,", 1, 1},
 		{"account,delisted_on / K1,2026-01-03 / K2,n/a", "delisted_on=", 0, 1},
 		{"account,cleared / K1,1 / K2,0.0", "cleared=0", 0, 1},
 		{"account,score,status / K1,0.9,Cleared / K2,0.25,Open", "status=Open", 0, 0.25},
-		{"account,score,status / K1,,Cleared / K2,0.9,Cleared / K2,0.25,Open / K2,1,Old", "status=Open", 0, 0.25},
+		{"account,score,status / K1,,Cleared / K1,0.9,Old / K2,0.25,Open", "status=Open", 0, 0.25},
 		{"account,suspect,status / K1,0,Open / K2,1,Open", "status=Open", 0, 1},
 		{"account,status,removed_on / K1,Removed,2026-01-03 / K2,Active,", "status=Active", 0, 1},
 		{"K1,gone / K2,here", "column 2=here", 0, 1},
+		{"K1,0.5,gone / K2,0.25,here", "column 3=here", 0, 0.25},
+		{"account,p,status / K1,0.9,Cleared / K2,0.25,Open", "p & status=Open", 0, 0.25},
+		{"account,p,status / K1,0.9,Cleared / K2,0.25,Open", "status=Open & none", 0, 1},
+		{"account,status,cleared / K1,Open,yes / K2,Open,no", "status=Open & cleared=no", 0, 1},
 
 		{"account,score / K1,0 / K2,95", "none", 1, 1},
 		{"account,suspect / K1,0 / K2,1", "none", 1, 1},
@@ -179,10 +187,13 @@ func TestInvalidScoreColumn(t *testing.T) {
 		{"account,x / K1,a / K2,b", "x=c", `"a" (1), "b" (1)`},
 		{"account,x,cleared / K1,a,no / K2,a,yes", "x=a", `list.csv:3`},
 		{"account,is_fraud,is_mule / K1,1,1 / K2,1,1", "", "--score-column"},
+		{"account,p,x / K1,0.5,a", "x=a", `"p"`},
+		{"account,p,q / K1,0.5,1", "p & q", "both"},
+		{"account,x / K1,offen / K2,best\xe4tigt", "x=offen,bestätigt", "UTF-8"},
 	} {
 		withColumn(t, lines(c.list), c.column).wantProblem(t, c.problem)
 	}
-	runWith(t, Options{Map: "map.yaml", Out: "out", ScoreColumn: "x"}).wantProblem(t, "--scores")
+	runWith(t, Options{Map: "map.yaml", Out: "out", ScoreColumn: []string{"x"}}).wantProblem(t, "--scores")
 }
 
 // In each list, K1 is cleared. No message may advise "none", which would make it a suspect.
@@ -197,12 +208,13 @@ func TestClearedAccountsStopAList(t *testing.T) {
 		{"account,score,whitelisted / K1,1,Y / K2,1,N", "", "whitelisted=N"},
 		{"account,score,outcome / K1,0.5,False Positive / K2,1,Confirmed", "", "outcome=Confirmed"},
 		{"account,score,outcome / K1,95,Closed - no further action / K2,1,Open", "", "outcome=Open"},
-		{"account,p,note / K1,0.5,Removed on 3 May / K2,1,tip", "p", "note=tip"},
+		{"account,p,note / K1,0.5,Removed on 3 May / K2,1,tip", "p", "p & note=tip"},
+		{"account;score;Löschdatum / K1;1;03.01.2026 / K2;1;", "", "Löschdatum="},
 		{"account,suspect,Stand / K1,1,Gestrichen / K2,1,aktiv", "", "Stand=aktiv"},
 		{"account,note / K2,a1 / K2,b1 / K2,c1 / K2,d1 / K1,cleared after review", "", "note=*1"},
 	} {
 		t.Run(c.list, func(t *testing.T) {
-			column, _, _ := strings.Cut(c.choice, "=")
+			column, _, _ := strings.Cut(strings.TrimPrefix(c.choice, c.given+" & "), "=")
 			o := withColumn(t, lines(c.list), c.given)
 			if o.wantProblem(t, column+"=VALUE"); strings.Contains(o.said(), "none") {
 				t.Errorf("none is advised: %s", o.said())
@@ -217,6 +229,16 @@ func TestChosenValueThatNoRowHas(t *testing.T) {
 	o := withColumn(t, lines("account,status / K1,Escalated / K2,Open"), "status=Open,Escalted")
 	if o.wantSuccess(t); !strings.Contains(o.stderr, `"Escalted"`) {
 		t.Errorf("no warning of the misspelt value: %s", o.stderr)
+	}
+}
+
+// An account counts if one of its rows is chosen, although another may be a later clearance.
+func TestPartlyChosenAccount(t *testing.T) {
+	for _, rows := range []string{"K2,0.25,Open / K2,0.9,Cleared", "K2,0.9,Cleared / K2,0.25,Open"} {
+		o := withColumn(t, lines("account,score,status / "+rows), "status=Open")
+		if got := positiveScores(t); got["south/K2"] != 0.25 || !strings.Contains(o.stderr, "list.csv:3") {
+			t.Errorf("%s: the scores are %v, with %s", rows, got, o.said())
+		}
 	}
 }
 

@@ -1,53 +1,93 @@
 package convert
 
 import (
+	"cmp"
+	"encoding/binary"
+	"math"
 	"slices"
 
+	"github.com/cespare/xxhash/v2"
+
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/parallel"
 )
 
-// findMirroredKinds marks the kinds of which most rows in the period mirror an earlier payment. It
-// must run before the payments are netted.
-//
-// The journal may already have added up the rows of one day, kind and pair of accounts. These are
-// compared by their mean.
-func (n *network) findMirroredKinds() {
-	kinds := n.kinds.list
-	if len(kinds) == 1 { // only the unnamed kind
-		return
+// mirrors finds the kinds whose rows mostly mirror an earlier payment. It keeps the rows itself,
+// since the journal adds up their amounts. Beyond maxHashes rows it keeps a sample, which has a
+// payment exactly if it has the rows that mirror it.
+type mirrors struct {
+	mask uint64 // a row is sampled if hash&mask == 0
+	rows []mirrorRow
+}
+
+type mirrorRow struct {
+	hash      uint64 // of the amount and the two accounts, in either order
+	day       cell.Day
+	kind      uint16
+	direction int8 // 1 or -1, by the order of the accounts; 0 if one is missing
+}
+
+// add records p, which is not a reversal.
+func (m *mirrors) add(p *payment) {
+	key := binary.LittleEndian.AppendUint64(make([]byte, 0, 16), p.pair())
+	key = binary.LittleEndian.AppendUint64(key, uint64(p.amount))
+	row := mirrorRow{hash: xxhash.Sum64(key), day: p.day, kind: p.kind} // unseeded, so that each run has the same sample
+	if p.source != 0 && p.destination != 0 {
+		row.direction = int8(cmp.Compare(p.source, p.destination))
 	}
-	balance := make([]int, len(kinds)) // mirroring rows minus other rows
-	byPair.resort(n.journal.payments)
-	for pair := range pairsIn(n.journal.payments) {
-		for _, r := range pair {
-			if r.flags&reverses != 0 || !n.journal.window.covers(r.day) {
-				continue
-			}
-			mirrors := func(p payment) bool { return isMirror(&r, &p, kinds[r.kind].mayReverse) }
-			if slices.ContainsFunc(upTo(pair, r.day), mirrors) {
-				balance[r.kind] += int(r.rows)
-			} else {
-				balance[r.kind] -= int(r.rows)
+	if len(m.rows) == maxHashes && m.mask < math.MaxUint32 {
+		m.mask = 2*m.mask + 1
+		m.rows = slices.DeleteFunc(m.rows, func(r mirrorRow) bool { return r.hash&m.mask != 0 })
+	}
+	if row.hash&m.mask == 0 && len(m.rows) < maxHashes {
+		m.rows = append(m.rows, row)
+	}
+}
+
+// balances returns, for each kind, how many more of its rows in w mirror a payment than do not. A
+// row mirrors a payment of another kind that is not later, if it sends the same amount back. If its
+// kind may mean a reversal, it may also keep the direction, or lack one of the accounts.
+func (m *mirrors) balances(kinds []kind, w *window) []int {
+	parallel.Sort(m.rows, func(a, b mirrorRow) int { return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.day, b.day)) })
+	balances := make([]int, len(kinds))
+	var firsts []mirrorRow // the earliest row of each kind and direction with the current hash
+	next := 0              // the first row that was not yet considered for firsts
+	for i, r := range m.rows {
+		if i > 0 && m.rows[i-1].hash != r.hash {
+			firsts = firsts[:0]
+		}
+		for ; next < len(m.rows) && m.rows[next].hash == r.hash && m.rows[next].day <= r.day; next++ {
+			p := m.rows[next]
+			if !slices.ContainsFunc(firsts, func(f mirrorRow) bool { return f.kind == p.kind && f.direction == p.direction }) {
+				firsts = append(firsts, p)
 			}
 		}
+		isOriginal := func(p mirrorRow) bool {
+			return p.kind != r.kind && (p.direction != r.direction || kinds[r.kind].mayReverse)
+		}
+		switch {
+		case !w.covers(r.day):
+		case slices.ContainsFunc(firsts, isOriginal):
+			balances[r.kind]++
+		default:
+			balances[r.kind]--
+		}
 	}
+	return balances
+}
+
+// markMirroredKinds marks the values of the kind columns whose rows mostly mirror a payment.
+func (n *network) markMirroredKinds() {
+	balances := n.mirrors.balances(n.kinds.list, &n.journal.window)
+	n.mirrors.rows = nil
 	for _, l := range n.layouts {
 		for _, c := range l.surveyed {
 			for text, v := range c.byText {
-				if kind := l.kindOf[text]; c.isKind && kind != 0 && balance[kind] > 0 {
+				if kind := l.kindOf[text]; c.isKind && kind != 0 && balances[kind] > 0 {
 					v.isMirrored = true
 					v.isAccepted = c.accepts(text, cell.Reversed)
 				}
 			}
 		}
 	}
-}
-
-// isMirror reports whether r sends back the amount of p, an earlier payment of another kind between
-// the same accounts. isNamed says that r's kind may mean a reversal. Such a row may also keep the
-// payer and payee of p, or lack one of them.
-func isMirror(r, p *payment, isNamed bool) bool {
-	sendsBack := p.source != r.source && r.source != 0 && r.destination != 0
-	return p.kind != r.kind && (sendsBack || isNamed) && p.flags&reverses == 0 &&
-		p.amount/money(p.rows) == r.amount/money(r.rows)
 }

@@ -54,6 +54,13 @@ func TestKindsThatMayUndoPayments(t *testing.T) {
 	}
 }
 
+// Rows are compared by their own amounts, however many share their accounts, day and kind.
+func TestMirrorsOfPaymentsThatAreAddedUp(t *testing.T) {
+	table := octoberHeader + ",k" + numbered(" / 1,a%d,100,1.10.26,sct / 1,a%[1]d,250,1.10.26,sct", 1500) +
+		numbered(" / a%d,1,100,3.10.26,back", 3)
+	prepare(t, lines(octoberMap+", kind: k}"), lines(table)).wantDoubts(t, "payment-kind", `"back" (3 rows, 300.00, most`)
+}
+
 // A withdrawal does not mirror a deposit, and a refund does not mirror a later payment.
 func TestRowsThatMirrorNothing(t *testing.T) {
 	const mapping = octoberMap + ", kind: k} / cash: {in: [in], out: [out]}"

@@ -21,6 +21,7 @@ type network struct {
 	kinds      *kindTable
 	currencies *currencies
 	duplicates *duplicates
+	mirrors    *mirrors
 	journal    *journal
 	findings   *findings
 	doubts     []Doubt
@@ -37,6 +38,7 @@ func newNetwork(job Job) *network {
 		kinds:      newKindTable(),
 		currencies: newCurrencies(job.Mapping),
 		duplicates: newDuplicates(),
+		mirrors:    new(mirrors),
 		journal:    newJournal(job.Mapping.Time),
 		findings:   &findings{masked: make(map[string]string)},
 	}
@@ -82,6 +84,7 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 		problems.Addf("%s: account ids were written as floating-point numbers, which lose zeros and digits: "+
 			"export them as text (in pandas: dtype=str)", n.findings.floatIDs.first)
 	}
+	n.markMirroredKinds()
 	n.accounts.findPadded(&n.findings.paddedIDs, n.banks)
 	if len(n.banks.standIn) > 0 {
 		moved := n.accounts.place(n.banks, n.journal.payments)
@@ -90,7 +93,6 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	n.mergeTwins(problems)
 	n.accounts.freeze()
 	n.findMixedCase()
-	n.findMirroredKinds()
 	n.journal.net(n.kinds.list, keepWithdrawals)
 	for _, p := range n.journal.payments {
 		switch a := &n.accounts.list[p.destination]; {

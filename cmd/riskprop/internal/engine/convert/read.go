@@ -117,6 +117,7 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 	b := &booker{
 		row: row, times: &p.times, journal: n.journal, accounts: n.accounts, kinds: n.kinds, findings: n.findings,
 		branches:    n.branches,
+		mirrors:     n.mirrors,
 		surveyed:    row.layout.survey(row),
 		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
 		needsScores: n.needsListedScores(),

@@ -48,13 +48,13 @@ func (r *Result) Suspects() (n int) {
 
 // ScoreList summarizes the file [Job.Scores].
 type ScoreList struct {
-	File     string `json:"file"`
-	IDs      int    `json:"ids"`               // number of distinct accounts in the file
-	Matched  int    `json:"matched"`           // number of those that are in an output folder
-	AtZero   int    `json:"at_zero,omitempty"` // number of the matched accounts that the list leaves at 0
-	HasBanks bool   `json:"-"`                 // the file has a column of banks
-	Column   string `json:"-"`                 // quoted name of the column with scores or flags, if there is one
-	Chooser  string `json:"-"`                 // quoted name of the column by whose values the rows were chosen, if any
+	File      string `json:"file"`
+	IDs       int    `json:"ids"`               // number of distinct accounts in the file
+	Matched   int    `json:"matched"`           // number of those that are in an output folder
+	AtZero    int    `json:"at_zero,omitempty"` // number of the matched accounts that the list leaves at 0
+	HasBanks  bool   `json:"-"`                 // the file has a column of banks
+	Column    string `json:"-"`                 // quoted name of the column with scores or flags, if there is one
+	HasChoice bool   `json:"-"`                 // the user has chosen rows by their values
 	// HasScores is false for a list of suspects, which get SuspectScore. If Column is set, it marks
 	// them, and the other accounts in the list get 0.
 	HasScores bool `json:"-"`

@@ -50,7 +50,7 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 		return nil
 	}
 	r.row = &cursor{Table: table, layout: new(layout), blanks: make(cellCache), problems: problems, isScoreList: true}
-	if err := r.locate(job.ScoreColumn, job.Log); err != nil {
+	if err := r.locate(job.ScoreColumns, job.Log); err != nil {
 		problems.Add(err)
 		return table.Close()
 	}
@@ -72,8 +72,12 @@ func (r *scoreReader) review(log Logger) {
 	case r.layout.Undecided != nil:
 		problems.Addf("%s:%d: %w", r.row.Name, r.row.HeaderLine, r.layout.Undecided)
 	case problems.Count == 0:
-		if r.chooser != nil {
-			r.chooser.review(r.list.File, problems, log)
+		for _, c := range r.choosers {
+			c.review(r.list.File, problems, log)
+		}
+		if r.partlyChosen.count > 0 {
+			log.Warn("accounts that count although only some of their rows are chosen: %d, the first in %s; "+
+				"if a later row clears an account, delete its earlier ones", r.partlyChosen.count, r.partlyChosen.first)
 		}
 		r.reviewColumn(log)
 		r.reviewIDs(log)
@@ -89,7 +93,7 @@ type scoreReader struct {
 	written []uint32 // banks that get a folder
 
 	layout    sniff.ScoreListLayout
-	chooser   *rowChooser
+	choosers  []rowChooser
 	removal   error // about the first suspect that a column says is cleared or removed
 	hasUnused bool  // the list has a column without a role
 	hasValues bool  // the column of flags has a cell that is not empty
@@ -99,13 +103,14 @@ type scoreReader struct {
 	onlyMarks bool
 	overruled tally
 
-	unknown    map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
-	unmatched  tally                           // counts the accounts in unknown
-	folderless tally                           // counts listed accounts at banks that get no folder
+	unknown      map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
+	unmatched    tally                           // counts the accounts in unknown
+	partlyChosen tally                           // counts rows that the choosers treat otherwise than an earlier one of the account
+	folderless   tally                           // counts listed accounts at banks that get no folder
 }
 
-// locate finds the columns of the list. choice is [Job.ScoreColumn].
-func (r *scoreReader) locate(choice string, log Logger) (err error) {
+// locate finds the columns of the list. choices is [Job.ScoreColumns].
+func (r *scoreReader) locate(choices []string, log Logger) (err error) {
 	row := r.row
 	row.IsData = func(cells []string) bool { // an account may be named Total
 		isNamedLikeTotal := func(text string) bool { return tabular.IsCaption(text) && r.finder.has(text) }
@@ -120,7 +125,7 @@ func (r *scoreReader) locate(choice string, log Logger) (err error) {
 			row.place(), ledger.QuoteAll(row.Header))
 	}
 	accounts := sniff.Accounts{Has: r.finder.has, HasBank: r.finder.hasBank}
-	r.layout, err = sniff.DescribeScoreList(row.Header, sample, accounts, choice)
+	r.layout, err = sniff.DescribeScoreList(row.Header, sample, accounts, choices)
 	if err != nil {
 		return fmt.Errorf("%s:%d: %w", row.Name, row.HeaderLine, err)
 	}
@@ -129,14 +134,17 @@ func (r *scoreReader) locate(choice string, log Logger) (err error) {
 	if r.banks.numSynthetic > 0 { // the payments name no banks to compare with
 		fields[columns.ListBank] = -1
 	}
+	for _, c := range r.layout.Choices {
+		r.choosers = append(r.choosers, rowChooser{c, make(map[string]bool)})
+		r.list.HasChoice = true
+		fields = append(fields, c.Field) // so that its text is checked
+	}
+	row.listRemedy = r.layout.Remedy
 	row.Binding = columns.Binding{Fields: fields, Names: make([]string, len(fields)), IsList: true}
 	var unused []string
 	for field, name := range row.Header {
 		if column := slices.Index(fields, field); column >= 0 {
 			row.Names[column] = ledger.Quote(name)
-		} else if r.layout.Choice != nil && r.layout.Choice.Field == field {
-			r.list.Chooser = ledger.Quote(name)
-			r.chooser = &rowChooser{r.layout.Choice, make(map[string]bool)}
 		} else if name != "" {
 			unused = append(unused, name)
 		}
@@ -167,7 +175,10 @@ func (r *scoreReader) add() {
 	if !row.blank(columns.ListBank) {
 		name.Bank = r.banks.nameOf(row.clean(columns.ListBank))
 	}
-	score, isChosen := "0", r.chooser.chooses(row.Row)
+	score, isChosen := "0", true
+	for _, c := range r.choosers {
+		isChosen = c.chooses(row.Row) && isChosen
+	}
 	if isChosen {
 		score = r.score()
 	}
@@ -203,9 +214,12 @@ func (r *scoreReader) add() {
 	case given.line == 0:
 		*given = givenScore{score, row.Line, !isChosen}
 		r.count(account, name)
-	case isChosen && given.isOmitted:
-		*given = givenScore{score: score, line: row.Line}
-	case !isChosen, scoreValue(given.score) == value:
+	case isChosen == given.isOmitted:
+		r.partlyChosen.add(row)
+		if isChosen {
+			*given = givenScore{score: score, line: row.Line}
+		}
+	case scoreValue(given.score) == value:
 	case r.onlyMarks:
 		r.overruled.addValue(row, row.text(columns.ListID))
 		if value == 1 {
@@ -241,7 +255,7 @@ func (r *scoreReader) flag() (score string, isFlag bool) {
 	if err != nil {
 		label := r.row.labelIn(columns.ListScore)
 		if label != tabular.Positive && label != tabular.Negative {
-			r.row.fail(columns.ListScore, "expected 1, 0, yes or no (correct it, or "+sniff.ChooseColumn+")")
+			r.row.fail(columns.ListScore, "expected 1, 0, yes or no (correct it, or "+r.layout.Remedy+")")
 		}
 		set = label == tabular.Positive
 	} else if x != 0 && x != 1 {
@@ -320,7 +334,7 @@ func (r *scoreReader) warnOfMarks(log Logger) {
 	if list.AtZero > 0 {
 		log.Warn("%s: the column %s has only 0 and 1, and is taken for scores, which leaves %s at 0: "+
 			"to confirm or correct that, %s",
-			list.File, list.Column, human.Count(list.AtZero, "listed account"), sniff.ChooseColumn)
+			list.File, list.Column, human.Count(list.AtZero, "listed account"), r.layout.Remedy)
 	}
 	if r.overruled.count > 0 {
 		log.Warn("%s: the column %s gives this account both 0 and 1, so it starts at 1: "+

@@ -14,8 +14,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// maxValues limits the values recorded for a column, which may turn out to be free text.
-const maxValues = 200
+// maxTexts limits the texts recorded for a column, which may turn out to be free text. As many again
+// are recorded if they are evidence.
+const maxTexts = 400
 
 // surveyedColumn collects the values of a column from all files of a layout, in order to tell
 // whether its rows may be added up. Every column is surveyed unless it is mapped, except the kind.
@@ -28,7 +29,6 @@ type surveyedColumn struct {
 	values    []*columnValue // one for all the texts that a filter treats as equal
 	byText    map[string]*columnValue
 	isPartial bool // the column has further values
-	isAdverse bool // a row counts against which one of values is evidence
 }
 
 // columnValue is a value of a surveyedColumn.
@@ -100,9 +100,10 @@ func (c surveyedField) add(row *cursor, p *payment, counts bool) {
 	text := row.Row[c.field]
 	text = text[:min(len(text), 4*ledger.MaxID)]
 	v := c.byText[text]
-	if v == nil && len(c.byText) >= 2*maxValues && !c.isKind { // the number of kinds is limited elsewhere
+	if v == nil && len(c.byText) >= maxTexts && !c.isKind { // the number of kinds is limited elsewhere
 		c.isPartial = true
-		if c.isAdverse || !counts || !c.Meaning(text).IsAdverse() || c.accepts(text, c.Meaning(text)) {
+		m := c.Meaning(text)
+		if !counts || !m.IsAdverse() || len(c.byText) >= 2*maxTexts || c.accepts(text, m) {
 			return
 		}
 	}
@@ -114,7 +115,6 @@ func (c surveyedField) add(row *cursor, p *payment, counts bool) {
 	switch {
 	case counts:
 		v.counted.add(row)
-		c.isAdverse = c.isAdverse || v.isEvidence()
 	case v.meaning.IsUnbooked(), v.meaning == cell.Reversed && p.flags&reverses == 0:
 		v.uncounted.add(row)
 	}
@@ -149,11 +149,11 @@ func (c *surveyedColumn) counted(test func(*columnValue) bool) []*columnValue {
 	return slices.DeleteFunc(slices.Clone(c.values), func(v *columnValue) bool { return v.counted.count == 0 || !test(v) })
 }
 
-// isBooked reports whether v is known to mean booked. Beside "settled", "approved" may be an
-// earlier stage.
+// isBooked reports whether v is known to mean booked. "Approved" may be an earlier stage than
+// "settled", or be about something else if the column has no telling name.
 func (c *surveyedColumn) isBooked(v *columnValue) bool {
 	isSure := func(other *columnValue) bool { return other.meaning == cell.Booked }
-	return v.meaning == cell.Booked || (v.meaning == cell.Approved && !slices.ContainsFunc(c.values, isSure))
+	return v.meaning == cell.Booked || (v.meaning == cell.Approved && c.IsNamed() && !slices.ContainsFunc(c.values, isSure))
 }
 
 // isStatus reports whether the column holds the payment's status, and "only" does not name it. A
@@ -168,7 +168,8 @@ func (c *surveyedColumn) isStatus() bool {
 			balance -= v.counted.count
 		}
 	}
-	return c.only == nil && (c.Topic == cell.Status || (c.Topic == cell.MaybeStatus && balance >= 0))
+	mayBeStatus := c.Topic == cell.MaybeStatus || c.Topic == cell.Thing
+	return c.only == nil && (c.Topic == cell.Status || (mayBeStatus && balance >= 0))
 }
 
 // doubtfulStatuses returns the values whose rows count although they may not be booked payments.

@@ -55,9 +55,9 @@ func TestHarmlessColumns(t *testing.T) {
 		"Memo = Return|Refund - order 7|Failed delivery fee|Pending review of rent", "Product = Reverse repo|REVERSE_REPO",
 		"Status = Completed|Settled|Paid", "Status = Approved", "Status = A", "Status Updated By = ann|bo",
 		"marital_status = Married|Single", "Counterparty Status = Verified|Pending", "KYC = Failed|Passed",
-		"Card Status = Blocked|Active", "dispute_status = Rejected|Approved", "Transaction Fraud Status = Pending|Clear",
+		"Card Status = Blocked|Active", "Fulfillment Status = shipped|pending", "dispute_status = Rejected|Approved", "Transaction Fraud Status = Pending|Clear",
 		"isError = 0", "error_code = |0000|none", "reject_reason = ", "Error message = No error|", "success = true",
-		"failed_logins = 0|3", "errorBalanceOrig = 0|12.5", "is_refund = N|Y", "Return = 0.02|0.05", "reversible = Y|N",
+		"failed_logins = 0|3", "pending_transaction_id = |x7", "errorBalanceOrig = 0|12.5", "is_refund = N|Y", "Return = 0.02|0.05", "reversible = Y|N",
 		"settled_at = 2026-10-01|", "Paid = 12.50|7.25", "is_fraud = 0|1",
 		"ccy = 978", "ccy = EUR|€|eur", "fx_ccy = |USD", "Limit = ALL|TOP", "Country = CHE|ESP|NLD", "MCC = 978|392",
 		"Valuta = 01.10.2026|02.10.2026", "is_foreign_currency = True|False", "Symbol = USD|AAPL|MSFT|KO|EUR",
@@ -94,6 +94,9 @@ func TestAdviceAboutColumns(t *testing.T) {
 		"Outcome = Completed != Reversed": false, "Outcome = Completed != Returned|Failed": false,
 		"Memo = Rent|Wages != Cancelled": false, "Screening = OK != Blocked": false, "Status = #a: [b], c != a*": false,
 		"return_code =  != R01": false, "Errors? =  != Bad PIN": false, "cancelled_at =  != 2026-10-01": false,
+		"Check Status = Paid != Void": false, "card_details.status = CAPTURED != FAILED": false,
+		"Analyst Decision = Approved != Rejected": false, "Ruling = Approved != Rejected": false,
+		"Status = Gebucht != Storniert": false, "reversal_of =  != T17": false, "Ntry.RtrInf.Rsn.Cd =  != AC04": false,
 		"is_reversed = 0 != 1": false, "cleared = Y != N": false, "booked_flag = X != ": false,
 	} {
 		t.Run(text, func(t *testing.T) {
@@ -119,7 +122,7 @@ func TestAdvisedOnlyLine(t *testing.T) {
 		files
 	}{
 		"several files":   {"", files{"a": "f,t,x,status / 1,2,3,ok", "b": "Status,f,t,x / denied,1,3,40"}},
-		"two of one name": {"", files{"a": "f,t,x,status,status / 1,2,3,ok,ok / 1,2,40,ok,denied"}},
+		"two of one name": {"", files{"a": "f,t,x,status,status / 1,2,3,ok,ok / 1,2,40,void,denied"}},
 		"two columns":     {"", files{"a": "f,t,x,status,isError / 1,2,3,ok,0 / 1,2,40,denied,0 / 1,2,50,ok,1"}},
 		"beside a filter": {"only: {f: 1}", files{"a": "f,t,x,status / 1,2,3,ok / 1,2,40,denied / 3,2,50,ok"}},
 		"wildcard":        {"only: {status: '*'}", files{"a": "f,t,x,status / 1,2,3,ok / 1,2,40,denied"}},
@@ -140,6 +143,12 @@ func TestOnlyLineKeepsReversalsAndMargin(t *testing.T) {
 	}
 }
 
+// A column that contradicts the payment's own status may be about something else.
+func TestContradictedColumnGetsNoLine(t *testing.T) {
+	prepare(t, bareMap, lines("f,t,x,Status,Cashback / 1,2,3,Completed,Paid / 1,2,40,Completed,Pending")).
+		wantDoubts(t, "payment-status", "only: {Cashback: [FILL IN]}")
+}
+
 // The evidence may be in any row, also after more values than are recorded.
 func TestEvidenceInFreeText(t *testing.T) {
 	table := lines("f,t,x,memo" + numbered(" / 1,2,1,invoice %d", 1000) + " / 1,2,40,Pending: limit / 1,2,50,Failed")
@@ -147,6 +156,7 @@ func TestEvidenceInFreeText(t *testing.T) {
 	o.wantDoubts(t, "payment-status", "t1.csv:1002")
 	prepare(t, bareMap+"ignore: {memo: pending*}", table).wantDoubts(t, "payment-status", "t1.csv:1003")
 	prepare(t, bareMap+o.waysOut(), table).wantSum(t, 1090)
+	prepare(t, bareMap+o.waysOut(), table+"1,2,60,Void\n").wantDoubts(t, "payment-status", "t1.csv:1004")
 }
 
 func TestEvidenceInParquetAndPartitions(t *testing.T) {

@@ -17,7 +17,8 @@ const (
 	Status            // the status of the payment
 	MaybeStatus       // a name such as State or Info, or a flag for success
 	Check             // a check of the payment, such as screening
-	Other             // a person or another thing
+	Thing             // something like a card or an invoice, whose status may be the payment's
+	Other             // a person, an account or a procedure
 )
 
 // Column interprets the values of a column in a table of payments.
@@ -36,6 +37,7 @@ var (
 	subjectPrefix = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^.*(` + paymentWords + `)`) })
 
 	namesOther      = Matcher(otherWords)
+	namesThing      = Matcher(thingWords)
 	namesCheck      = Matcher(checkWords)
 	namesStatus     = Matcher(`statu[st]|stat$|^(` + replyWords + `)$|(result|` + replyWords + `)(code|cd)$`)
 	abbreviates     = Matcher(`(?i)(^|[^aeiour])sts`) // needs the name's separators, or "costs" would match
@@ -81,6 +83,8 @@ func ColumnNamed(name string) Column {
 		c.Topic = Other
 	case namesCheck(rest):
 		c.Topic = Check
+	case namesThing(rest):
+		c.Topic = Thing
 	case namesStatus(folded), abbreviates(name), namesState(rest) && rest != folded:
 		c.Topic = Status
 	case namesState(folded), folded == "info":
@@ -119,7 +123,7 @@ func (c Column) Meaning(text string) Meaning {
 	switch {
 	case c.Topic == Check && m == Refused:
 		return Doubtful
-	case c.Topic == Check:
+	case c.Topic == Check, c.Topic == Thing && !m.IsBooked():
 		return Unknown
 	case text == tabular.Faulty && c.IsNamed():
 		return Doubtful

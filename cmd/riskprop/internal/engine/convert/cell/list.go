@@ -8,19 +8,16 @@ import (
 )
 
 var (
-	isRemoval = Matcher(`^(account|alert|case)?(` + anyOf(removalWords) + `)((on|by|after|from|am|op|le).*|\d.*)?$`)
-
-	hasRemoval   = Matcher(anyOf(removalWords))
-	namesFigure  = Matcher(`amount|balance|total|count$|sum$`)
+	isRemoval = Matcher(`^(account|alert|case|verdacht)?(` + anyOf(removalWords) + `)` +
+		`((on|by|after|from|am|op|le).*|\d.*)?$`)
+	namesRemoval = Matcher(`(` + anyOf(removalWords) + `)` +
+		`((on|by|from|am|op|le).*|accounts?|datum|` + flagWords + `|` + reasonWords + `|` + detailWords + `)?$`)
 	isListStatus = Matcher(`^(` + anyOf(listStatusWords) + `)$`)
 )
 
 // NamesRemoval reports whether the name of a list's column, such as delisted_on, says that an
 // account is no longer a suspect if the column is set.
-func NamesRemoval(name string) bool {
-	name = tabular.Fold(name)
-	return hasRemoval(name) && !namesFigure(strings.ReplaceAll(name, "account", ""))
-}
+func NamesRemoval(name string) bool { return namesRemoval(tabular.Fold(name)) }
 
 // SaysRemoved reports whether a value in a list says that its account is cleared or removed.
 func SaysRemoved(text string) bool {

@@ -75,6 +75,7 @@ var valueMeanings = sync.OnceValue(func() map[string]Meaning {
 	for _, entry := range vocabulary {
 		for _, word := range forms(entry.words) {
 			add(" "+subjectWords, word, entry.asValue)
+			add("", word+"payment", entry.asValue)
 			if entry.asFlag.IsBooked() { // a later entry may be more specific
 				add(negationWords, word, entry.asFlag.negated())
 			}
@@ -128,7 +129,7 @@ func anyOf(words string) string {
 		pattern.WriteByte('|')
 		for _, r := range word {
 			pattern.WriteString(tabular.Fold(string(r)))
-			if r > unicode.MaxASCII && len(word) > 6 { // the rest of a short word is too common
+			if r > unicode.MaxASCII {
 				pattern.WriteByte('?')
 			}
 		}

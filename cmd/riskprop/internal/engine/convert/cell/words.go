@@ -12,7 +12,7 @@ var vocabulary = []struct {
 		ausgeführt ausgefuehrt erfolgreich geboekt uitgevoerd geslaagd comptabilisé exécuté réussi completado ejecutado
 		contabilizado exitoso eseguito completato contabilizzato concluído efetuado zaksięgowana zrealizowana bokförd`},
 	// A flag with one of these names may be about a review or a load job.
-	{Booked, Approved, `ok done processed paid cleared captured finished book acsc accc abgeschlossen verwerkt voltooid
+	{Booked, Approved, `ok done processed paid cleared captured disbursed finished book acsc accc abgeschlossen verwerkt voltooid
 		effectué terminé realizado liquidado genomförd`},
 	{Approved, Approved, `approved accepted genehmigt goedgekeurd accepté aprobado approvato aprovado`},
 	{Unknown, Approved, `authorised authorized`},
@@ -20,8 +20,8 @@ var vocabulary = []struct {
 	{Pending, Pending, `pending pdng provisional unposted vorgemerkt ausstehend voorlopig in-behandeling in-afwachting
 		en-attente pendiente pendente in-attesa oczekująca väntande`},
 	{Failed, Failed, `failed fail failure error errored unsuccessful cancelled canceled cancel cancellation
-		canc void voided aborted abandoned reverted timeout timed-out insufficient-funds fehlgeschlagen fehler
-		abgebrochen storniert mislukt fout geannuleerd échoué échec erreur annulé fallido cancelado anulado fallito
+		canc void voided aborted abandoned timeout timed-out insufficient-funds fehlgeschlagen fehler
+		abgebrochen mislukt fout geannuleerd échoué échec erreur annulé fallido cancelado anulado fallito
 		errore annullato falhou erro nieudana anulowana misslyckad`},
 	{Failed, Unknown, `deleted`}, // a flag of this name marks a change feed
 	{Unknown, Failed, `err`},
@@ -29,13 +29,13 @@ var vocabulary = []struct {
 		abgewiesen ablehnungs geweigerd afgewezen afwijzing rejeté rejet refusé refus rechazado rechazo denegado
 		declinado rifiutato respinto rejeitado recusado odrzucona avvisad`},
 	{Refused, Doubtful, `blocked`},
-	{Reversed, Reversed, `reversed reversal rvsl returned recalled refunded bounced chargeback charged-back storno
-		stornierung rückbuchung rueckbuchung zurückgebucht rücklastschrift ruecklastschrift gestorneerd teruggeboekt
+	{Reversed, Reversed, `reversed reversal rvsl reverted returned recalled refunded bounced chargeback charged-back storno
+		storniert stornierung rückbuchung rueckbuchung zurückgebucht rücklastschrift ruecklastschrift gestorneerd teruggeboekt
 		terugboeking extourne annulation retourné devuelto revertido stornato estornado`},
 	{Doubtful, Doubtful, `on-hold expired suspended incomplete in-progress queued`},
 }
 
-// These words may precede a word of the vocabulary in a value, as in "payment failed".
+// These words may accompany a word of the vocabulary in a value, as in "payment failed".
 const (
 	subjectWords  = `payment transaction transfer txn zahlung umsatz betaling paiement`
 	negationWords = `not un nicht niet non`
@@ -45,28 +45,30 @@ const (
 // since Fold drops it if it is not UTF-8.
 const (
 	paymentWords = `txn?|trx|trn|trans(ac[ct]i(on|e)|aktions?|fer)?|payment|pmt|wire|sepa|ach|booking|posting|` +
-		`(^|[^u])ntry|settlement|clearing|execution|operation|buchungs?|zahlungs?|umsatz|boekings?|betaal|paiement`
+		`(^|[^u])ntry|settlement|clearing|execution|operation|disbursement|` +
+		`buchungs?|zahlungs?|umsatz|boekings?|betaal|paiement`
 	// stateWords name a status only after one of paymentWords, since State may be a region.
 	stateWords = `state|result|outcome|disposition|e?tat|estado|stato|ergebnis|resulta+t|resultado`
-	replyWords = `response|reply`
+	replyWords = `(acquirer|issuer|processor|gateway|bank)?(response|reply)`
 
 	// A flag's name is a word of the vocabulary, with flagWords and reasonWords or detailWords.
 	flagWords   = `txn?|trans|transaction|payment|row|record|version|is|ist|was|has|fla?g|ind|indicator|yn`
 	reasonWords = `reason(for)?|rsn|grund|reden|motif(de|du)?|motivo(de)?`
-	detailWords = `code|cd|message|msg|desc|description|text|type|at|on|date|time|timestamp`
+	detailWords = `code|cd|message|msg|desc|description|text|type|at|on|date|time|timestamp|utc|of`
 	// returnWords name a flag only with a reason or a code.
-	returnWords = `return|rtr|refund|hold|retour|ru?e?ckgabe`
+	returnWords = `return|\w*rtrinf|rtr|refund|hold|retour|ru?e?ckgabe`
 
-	// otherWords name a person or a thing whose status says nothing about the payment.
+	// otherWords name a person, an account or a procedure, whose status says nothing about the payment.
 	otherWords = `acc(oun)?t($|[^ri])|konto|rekening|compte|customer|client|kunde|klant|user|payer|payee|sender|` +
-		`receiver|recipient|benefic|debtor|creditor|originator|party|holder|owner|merchant|vendor|supplier|member|` +
-		`employ|marital|civil|famil|gender|resid|citizen|immigr|housing|educ|student|tax|legal|loyalty|vip|kyc|` +
-		`[ce]dd|^pep|^sar|card|device|login|email|phone|address|identity|loan|mortgage|invoice|deliver|shipp|ship?ment|` +
-		`subscription|mandate|contract|document|alert|case|investig|audit|dispute|chargeback|refund|recon|match|report|` +
-		`notif|sync|export|statut(e|ory)|(ed|d)by$`
+		`receiver|recipient|benefic|debtor|creditor|originator|party|holder|owner|member|employ|marital|civil|famil|` +
+		`gender|resid|citizen|immigr|housing|educ|student|loyalty|vip|kyc|[ce]dd|^pep|^sar|login|email|phone|address|` +
+		`identity|alert|case|investig|audit|dispute|chargeback|recon|match|report|notif|sync|export|statut(e|ory)|dby$`
 	// checkWords name a check, which affects the payment only by refusing it.
-	checkWords = `review|screen|sanction|fraud|compliance|risk|monitor|aml|verif|valid|check|authentic|otp|3ds|cvv|` +
+	checkWords = `review|screen|sanction|fraud|compliance|risk|monitor|aml|verif|valid|decision|authentic|otp|3ds|cvv|` +
 		`cvc|avs|pru?e?f`
+	// thingWords name something that has a status of its own, but may also be the payment.
+	thingWords = `card|check|merchant|vendor|supplier|device|loan|mortgage|invoice|deliver|ship(p|ment)|fulfil|tax|legal|` +
+		`subscription|mandate|contract|document|refund`
 
 	currencyWords = `currency|ccy|curr|wae?hrung|munt(soort)?|valuta|devise|waluta|moneda|moeda|divisa`
 )
@@ -85,10 +87,12 @@ const (
 const wordlikeCodes = `ALL TOP TRY CUP MAD PEN BOB GEL SOS MOP RUB BAM SDD SAR AMD PHP STD CHE ESP DEM SIT XXX`
 
 // removalWords say that an account is no longer a suspect, besides the verdicts of tabular.Clears.
-const removalWords = `cleared clearance removed removal delisted delisting deleted whitelisted whitelist allowlisted
-	false-positive exonerated dismissed inactive deactivated revoked lifted released expired withdrawn excluded legit
-	legitimate benign not-fraud no-fraud entfernt gelöscht gestrichen geklärt entlastet inaktiv aufgehoben verwijderd
-	vrijgegeven inactief retiré radié supprimé inactif eliminado retirado inactivo`
+const removalWords = `cleared clearance-date removed removal delisted delisting deleted whitelisted whitelist allowlisted
+	allowlist false-positive exonerated dismissed discounted suppressed inactive deactivated revoked lifted released
+	expired withdrawn excluded legit legitimate benign not-fraud no-fraud entfernt gelöscht löschung löschdatum gestrichen
+	geklärt ausgeräumt entlastet inaktiv aufgehoben verwijderd afgevoerd vrijgegeven inactief retiré radié radiation
+	mainlevée supprimé inactif eliminado retirado inactivo`
 
 // listStatusWords are statuses of a listed account, besides the labels that tabular knows.
-const listStatusWords = `active escalated filed resolved archived draft frozen dormant aktiv erledigt actief actif`
+const listStatusWords = `active escalated filed resolved archived draft frozen dormant low victim witness aktiv erledigt
+	opfer actief slachtoffer actif victime`

@@ -1,26 +1,68 @@
 package sniff
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
-
-// ChooseColumn is the remedy for a list in which it is unclear who is a suspect.
-const ChooseColumn = "pass --score-column NAME if a column marks the suspects or has the scores, " +
-	"--score-column NAME=VALUE,... if some of its values do, " +
-	"or --score-column none if every listed account is a suspect"
 
 // RowChoice is the user's choice of a list's rows by the values of a column.
 type RowChoice struct {
 	Field  int
 	Values []string // as the user wrote them; "" represents an empty cell
 	Found  string   // the column's values, for a message
+}
+
+// takeChoices applies the user's choices, and returns the one that names the score column, if any.
+// Unless that is "none" or rows are chosen, it refuses a column that is named for removed accounts.
+// No column has a role yet.
+func (l *listSniffer) takeChoices(header, choices []string) (scoreColumn string) {
+	all := slices.Clone(l.free)
+	for _, choice := range choices {
+		name, values, hasValues := strings.Cut(choice, "=")
+		if slices.Contains(header, choice) || name == "" {
+			name, hasValues = choice, false
+		}
+		if !hasValues && scoreColumn != "" {
+			l.refuse("--score-column names both %s and %s: keep one", ledger.Quote(scoreColumn), ledger.Quote(name))
+		}
+		if !hasValues {
+			scoreColumn = name
+		}
+		fields, err := columns.Locate(header, []string{name})
+		switch {
+		case choice == "" || choice == "none":
+		case err != nil:
+			l.refuse("--score-column: %w; the header has %s", cmp.Or(tabular.CheckText(header...), err), ledger.QuoteAll(header))
+		case hasValues:
+			c := all[fields[0]]
+			l.choices = append(l.choices, RowChoice{Field: c.field, Values: strings.Split(values, ","), Found: c.describe()})
+			l.free = slices.DeleteFunc(l.free, func(other *listColumn) bool { return other == c })
+		default:
+			l.take(columns.ListScore, all[fields[0]])
+		}
+	}
+	if at := slices.IndexFunc(header, cell.NamesRemoval); at >= 0 && scoreColumn != "none" && l.choices == nil {
+		l.refuse("%w", all[at].removalError())
+	}
+	return scoreColumn
+}
+
+// remedy returns [ScoreListLayout.Remedy].
+func (l *listSniffer) remedy() string {
+	if l.choices != nil {
+		return "keep your choice of rows, and add --score-column NAME for the column with the scores, " +
+			"or --score-column none to start all chosen rows at 1"
+	}
+	return "pass --score-column NAME if a column marks the suspects or has the scores, " +
+		"--score-column NAME=VALUE,... if some of its values do, or --score-column none if every listed account is a suspect"
 }
 
 // furtherColumn is a column of a list that has no role.
@@ -35,9 +77,6 @@ func (l *ScoreListLayout) FurtherFields() (fields []int) {
 	for _, c := range l.further {
 		fields = append(fields, c.field)
 	}
-	if l.Choice != nil {
-		fields = append(fields, l.Choice.Field)
-	}
 	return fields
 }
 
@@ -47,14 +86,14 @@ func (l *ScoreListLayout) CheckRow(row []string) error {
 	for i, c := range l.further {
 		if c.isHarmless != nil && !c.isHarmless(row[c.field]) {
 			l.further[i].isHarmless = nil
-			return undecided(c.name)
+			return undecided(l.Remedy, c.name)
 		}
 	}
 	return nil
 }
 
-func undecided(names ...string) error {
-	return fmt.Errorf("the columns %s may say who is a suspect: %s", ledger.QuoteAll(names), ChooseColumn)
+func undecided(remedy string, names ...string) error {
+	return fmt.Errorf("the columns %s may say who is a suspect: %s", ledger.QuoteAll(names), remedy)
 }
 
 var namesListed = cell.Matcher(`^(is)?(active|aktiv|actief|actif|listed)$`)
@@ -72,12 +111,8 @@ func (l *ScoreListLayout) CheckSuspect(row []string) error {
 			return !c.isFreeText() && isText(text) && cell.SaysRemoved(text)
 		}
 	})
-	switch {
-	case at < 0:
+	if at < 0 {
 		return nil
-	case l.Choice != nil:
-		return fmt.Errorf("--score-column chooses this row, but the column %s says that its account is cleared or "+
-			"removed: delete the row, or correct it", ledger.Quote(l.further[at].name))
 	}
 	return l.further[at].removalError()
 }
@@ -88,9 +123,9 @@ func (c *listColumn) removalError() error {
 	if tabular.CheckText(name) != nil || strings.Contains(name, "=") {
 		name = fmt.Sprintf("column %d", c.field+1)
 	}
-	return fmt.Errorf("the column %s says that accounts are cleared or removed, and has %s: choose the rows that "+
-		"still count with --score-column %s, where no value means an empty cell",
-		ledger.Quote(c.name), c.describe(), human.ShellWord(name+"=VALUE,..."))
+	return fmt.Errorf("the column %s says that accounts are cleared or removed, and has %s: to choose the rows that "+
+		"still count, add --score-column %s with their values, or --score-column %s if their cells are empty",
+		ledger.Quote(c.name), c.describe(), human.ShellWord(name+"=VALUE,..."), human.ShellWord(name+"="))
 }
 
 // describe lists the sampled values with their numbers of rows.

@@ -155,11 +155,16 @@ func (c *listColumn) differsInAllRows() bool {
 
 func isText(text string) bool { return strings.ContainsFunc(text, unicode.IsLetter) }
 
-// isNeutralText reports whether text has words, and is neither a yes, a no nor a status. A kind of
-// suspicion, such as "mule", is neutral in a list of suspects.
+var hasFraction = cell.Matcher(`(^|[^\d.,])0[.,]\d|\d ?%`)
+
+// isNoFraction reports whether text cannot be a score between 0 and 1, apart from these two.
+func isNoFraction(text string) bool { return isMark(text) || !isScore(text) }
+
+// isNeutralText reports whether text has words, and is neither a yes, a no, a status nor a score. A
+// kind of suspicion, such as "mule", is neutral in a list of suspects.
 func isNeutralText(text string) bool {
 	isLabel := tabular.ClassifyLabel(text) != tabular.Unknown && !namesVerdict(tabular.Fold(text))
-	return isText(text) && !isLabel && !isFlag(text) && !cell.IsListStatus(text)
+	return isText(text) && !isLabel && !isFlag(text) && !cell.IsListStatus(text) && !hasFraction(text)
 }
 
 // isMark reports whether text says yes or no. An empty cell says no.

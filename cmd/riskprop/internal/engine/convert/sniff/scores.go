@@ -43,7 +43,8 @@ type ScoreListLayout struct {
 	// 0 and 1, it then marks the suspects.
 	MayBeFlags bool
 
-	Choice *RowChoice // nil unless the user has chosen rows by their values
+	Choices []RowChoice // the rows that count are those that all of these choose
+	Remedy  string      // the advice if it is unclear who is a suspect
 	// Undecided is the reason to refuse the list for its further columns, if any. It advises to take
 	// every account for a suspect, so it holds only if no row fails [ScoreListLayout.CheckSuspect].
 	Undecided error
@@ -57,18 +58,18 @@ type Accounts struct {
 }
 
 // DescribeScoreList locates the columns of a list of suspects or scores, given its header and
-// first rows. choice is the user's name for the score column, "none" if there is none,
-// "COLUMN=VALUE,..." to choose rows, or empty.
+// first rows. choices may have the user's name for the score column, or "none" if there is none,
+// and any number of the form "COLUMN=VALUE,..." to choose rows.
 //
 // Without a choice, the score column must be named as a score or a verdict. If none is, the list is
 // refused unless its further columns cannot clear an account. The other columns are chosen by name
 // if possible. Otherwise the bank is recognized by its value, and the id is the first that remains.
-func DescribeScoreList(header []string, rows [][]string, accounts Accounts, choice string) (ScoreListLayout, error) {
+func DescribeScoreList(header []string, rows [][]string, accounts Accounts, choices []string) (ScoreListLayout, error) {
 	l := &listSniffer{headerless: header[0] == "column 1", isAccount: accounts.Has}
 	l.free = sampleList(header, rows, l.headerless)
 	several := len(header) > 1
-	l.takeChoice(header, choice)
-	seeksScores := several && (choice == "" || l.choice != nil)
+	choice := l.takeChoices(header, choices)
+	seeksScores := several && choice == ""
 	l.assign(columns.ListID, func(c *listColumn) bool { return c.folded == "account" })
 	l.assign(columns.ListBank, func(c *listColumn) bool { return c.folded == "bank" })
 	if seeksScores {
@@ -94,10 +95,10 @@ func DescribeScoreList(header []string, rows [][]string, accounts Accounts, choi
 	if id := l.chosen[columns.ListID]; id != nil && tabular.CheckText(id.name) != nil { // it may be the first id
 		l.refuse("%w", tabular.ErrEncoding)
 	}
-	if choice != "none" {
+	if choice != "none" || l.choices != nil {
 		l.watchFurther(choice == "" && l.chosen[columns.ListScore] == nil)
 	}
-	return l.layout(choice != "" && l.choice == nil), l.err
+	return l.layout(choice != ""), l.err
 }
 
 // listSniffer assigns roles to the columns of a list of suspects or scores.
@@ -107,7 +108,7 @@ type listSniffer struct {
 	free       []*listColumn                      // columns without a role
 	chosen     [columns.ListScore + 1]*listColumn // column of each role; nil if there is none
 	further    []furtherColumn
-	choice     *RowChoice
+	choices    []RowChoice
 	undecided  error  // see [ScoreListLayout.Undecided]
 	guess      string // see [ScoreListLayout.Guess]
 	err        error  // first reason to refuse the list
@@ -137,38 +138,6 @@ func (l *listSniffer) take(role int, c *listColumn) {
 
 func (l *listSniffer) refuse(format string, args ...any) {
 	l.err = cmp.Or(l.err, fmt.Errorf(format, args...))
-}
-
-// takeChoice applies the user's choice of a column or of rows. Unless that is "none" or chooses
-// rows, it refuses a column that is named for removed accounts. No column has a role yet.
-func (l *listSniffer) takeChoice(header []string, choice string) {
-	name, values, hasValues := strings.Cut(choice, "=")
-	if slices.Contains(header, choice) {
-		name, hasValues = choice, false
-	}
-	removal := slices.IndexFunc(header, cell.NamesRemoval)
-	switch {
-	case choice == "none":
-		return
-	case removal >= 0 && !hasValues:
-		l.refuse("%w", l.free[removal].removalError())
-	}
-	if choice == "" {
-		return
-	}
-	fields, err := columns.Locate(header, []string{cmp.Or(strings.TrimSpace(name), choice)})
-	if err != nil {
-		err = cmp.Or(tabular.CheckText(header...), err)
-		l.refuse("--score-column: %w; the header has %s", err, ledger.QuoteAll(header))
-		return
-	}
-	c := l.free[fields[0]]
-	if hasValues {
-		l.choice = &RowChoice{Field: c.field, Values: strings.Split(values, ","), Found: c.describe()}
-		l.free = slices.Delete(l.free, c.field, c.field+1)
-	} else {
-		l.take(columns.ListScore, c)
-	}
 }
 
 // assignScores chooses the column whose name says that it has scores, if there is one.
@@ -246,15 +215,19 @@ func (l *listSniffer) mayNumberRows(id *listColumn) bool {
 	return id.all(isDigits) && (id.countsRows() || id.isRowNumber() || isPair)
 }
 
-// watchFurther lists the columns without a role. mustBeHarmless says that nothing else tells who is
-// a suspect. Without a header, the documented order then puts the scores after the ids.
+// watchFurther lists the columns without a role. mustBeHarmless says that the score column is still
+// unknown. Without a header, the documented order then puts the scores after the ids.
 func (l *listSniffer) watchFurther(mustBeHarmless bool) {
 	var names []string
 	var last *listColumn
 	for _, c := range l.free {
 		further := furtherColumn{listColumn: c, namesRemoval: cell.NamesRemoval(c.name)}
-		if mustBeHarmless {
+		switch {
+		case !mustBeHarmless:
+		case l.choices == nil:
 			further.isHarmless = c.harmlessValues(l.isAccount)
+		case c.all(isNoFraction): // the user has said who is a suspect, but has not waived any scores
+			further.isHarmless = isNoFraction
 		}
 		if mustBeHarmless && further.isHarmless == nil {
 			names = append(names, c.name)
@@ -268,13 +241,13 @@ func (l *listSniffer) watchFurther(mustBeHarmless bool) {
 		l.further = nil
 		l.watchFurther(false)
 	case names != nil:
-		l.undecided = undecided(names...)
+		l.undecided = undecided(l.remedy(), names...)
 	}
 }
 
 // layout returns the result. isChosen says that the user has chosen the score column.
 func (l *listSniffer) layout(isChosen bool) ScoreListLayout {
-	layout := ScoreListLayout{Choice: l.choice, Undecided: l.undecided, further: l.further}
+	layout := ScoreListLayout{Choices: l.choices, Remedy: l.remedy(), Undecided: l.undecided, further: l.further}
 	for _, c := range l.chosen {
 		layout.Fields = append(layout.Fields, cmp.Or(c, &listColumn{field: -1}).field)
 	}
