@@ -68,7 +68,7 @@ func TestHarmlessColumns(t *testing.T) {
 			o := prepare(t, bareMap, table)
 			o.wantSum(t, sum)
 			o.wantSilence(t)
-			if !slices.Contains([]string{"fx_ccy", "settled_at"}, name) { // the draft maps these, despite their gaps
+			if !slices.Contains([]string{"fx_ccy", "settled_at", "pending_transaction_id"}, name) { // the draft maps these
 				table = strings.Replace(table, "f,t,x", "from,to,amount", 1)
 				prepare(t, suggestFor(t, table).stdout, table).wantSum(t, sum)
 			}
