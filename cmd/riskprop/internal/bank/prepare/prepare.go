@@ -16,7 +16,6 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/cmd/riskprop/internal/engine/convert/preset"
-	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/config"
 	"riskprop/party/export"
@@ -73,7 +72,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if o.Suggest {
-		draft, err := sniff.SuggestMapping(files, string(o.Bank), o.Encoding)
+		draft, err := convert.Suggest(ctx, files, string(o.Bank), o.Encoding)
 		if err != nil {
 			return err
 		}

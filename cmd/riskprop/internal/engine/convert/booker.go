@@ -19,6 +19,7 @@ type booker struct {
 	surveyed []surveyedField
 	checker  duplicateChecker
 
+	hasKinds    bool // some layout has a kind column
 	needsScores bool // each account that receives money must have a score in a customer list
 }
 
@@ -61,8 +62,8 @@ func (b *booker) book(r *parsedRow) {
 	if affectsSums && !isReversal {
 		b.recordPayee(p)
 	}
-	if !isReversal && b.row.has(columns.Kind) {
-		b.mirrors.add(&p)
+	if !isReversal && b.hasKinds {
+		b.mirrors.add(&p, b.row.has(columns.Account) && !b.row.layout.oneSided())
 	}
 	// Add p even if it is outside the date range, since a reversal may match it.
 	b.journal.add(b.row, p)

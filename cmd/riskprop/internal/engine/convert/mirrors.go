@@ -24,17 +24,20 @@ type mirrorRow struct {
 	hash      uint64 // of the amount and the two accounts, in either order
 	day       cell.Day
 	kind      uint16
-	direction int8 // 1 or -1, by the order of the accounts; 0 if one is missing
+	direction int8 // 1 or -1, by the order of the accounts
+
+	lacksAccount bool
+	isEntry      bool // it is from a statement, where a row with the same direction is the other account's entry
 }
 
-// add records p, which is not a reversal.
-func (m *mirrors) add(p *payment) {
+// add records p, which is not a reversal. isOfStatement says that its table is a statement.
+func (m *mirrors) add(p *payment, isOfStatement bool) {
 	key := binary.LittleEndian.AppendUint64(make([]byte, 0, 16), p.pair())
 	key = binary.LittleEndian.AppendUint64(key, uint64(p.amount))
 	row := mirrorRow{hash: xxhash.Sum64(key), day: p.day, kind: p.kind} // unseeded, so that each run has the same sample
-	if p.source != 0 && p.destination != 0 {
-		row.direction = int8(cmp.Compare(p.source, p.destination))
-	}
+	row.direction = int8(cmp.Compare(p.source, p.destination))
+	row.lacksAccount = p.source == 0 || p.destination == 0
+	row.isEntry = isOfStatement
 	if len(m.rows) == maxHashes && m.mask < math.MaxUint32 {
 		m.mask = 2*m.mask + 1
 		m.rows = slices.DeleteFunc(m.rows, func(r mirrorRow) bool { return r.hash&m.mask != 0 })
@@ -44,9 +47,17 @@ func (m *mirrors) add(p *payment) {
 	}
 }
 
-// balances returns, for each kind, how many more of its rows in w mirror a payment than do not. A
-// row mirrors a payment of another kind that is not later, if it sends the same amount back. If its
-// kind may mean a reversal, it may also keep the direction, or lack one of the accounts.
+// mirrors reports whether r sends back the amount of p, a payment with the same hash that is not
+// later. If r's kind may mean a reversal, r may also lack an account, or keep the direction.
+func (r mirrorRow) mirrors(p mirrorRow, kinds []kind) bool {
+	sendsBack := p.direction != r.direction
+	if kinds[r.kind].mayReverse {
+		return p.kind != r.kind && (sendsBack || !r.isEntry)
+	}
+	return p.kind != r.kind && sendsBack && !r.lacksAccount && !kinds[p.kind].mayReverse
+}
+
+// balances returns, for each kind, how many more of its rows in w mirror a payment than do not.
 func (m *mirrors) balances(kinds []kind, w *window) []int {
 	parallel.Sort(m.rows, func(a, b mirrorRow) int { return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.day, b.day)) })
 	balances := make([]int, len(kinds))
@@ -62,12 +73,9 @@ func (m *mirrors) balances(kinds []kind, w *window) []int {
 				firsts = append(firsts, p)
 			}
 		}
-		isOriginal := func(p mirrorRow) bool {
-			return p.kind != r.kind && (p.direction != r.direction || kinds[r.kind].mayReverse)
-		}
 		switch {
 		case !w.covers(r.day):
-		case slices.ContainsFunc(firsts, isOriginal):
+		case slices.ContainsFunc(firsts, func(p mirrorRow) bool { return r.mirrors(p, kinds) }):
 			balances[r.kind]++
 		default:
 			balances[r.kind]--

@@ -12,7 +12,7 @@ func TestSampleOfMirrors(t *testing.T) {
 	long.Test(t)
 	var m mirrors
 	add := func(source, destination uint32, kind uint16) {
-		m.add(&payment{booking: booking{source: source, destination: destination, kind: kind}, amount: unit})
+		m.add(&payment{booking: booking{source: source, destination: destination, kind: kind}, amount: unit}, false)
 	}
 	for i := range uint32(3 * maxHashes) {
 		add(1, 2+i, 1)

@@ -1,6 +1,8 @@
 package convert_test
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -67,6 +69,37 @@ func TestRowsThatMirrorNothing(t *testing.T) {
 	prepare(t, lines(mapping), lines(octoberHeader+",k / ,1,5,1.10.26,in / 1,,5,2.10.26,out")).wantSuccess(t)
 	prepare(t, lines(mapping), lines(octoberHeader+",k / 2,1,5,1.10.26,Refund / 1,2,5,2.10.26,sct / 1,3,7,2.10.26,sct")).
 		wantSum(t, 17)
+}
+
+// The draft lists exactly the kinds that the conversion finds mirrored.
+func TestDraftedReversals(t *testing.T) {
+	const payments, statement = "from,to,amount,date,", "account,counterparty,amount,date,type / "
+	for name, c := range map[string]struct {
+		files
+		isListed bool
+	}{
+		"other entry": {files{"a": statement + "1,2,-30,2026-10-06,Refund / 2,1,30,2026-10-06,In / 1,3,9,2026-10-06,In"}, false},
+		"statement":   {files{"a": statement + "1,2,-30,2026-10-06,Refund / 1,2,30,2026-10-05,In"}, true},
+		"same day":    {files{"a": payments + "type / 1,2,30,2026-10-06,Debit / 2,1,30.00,2026-10-06,Refund"}, true},
+		"failed": {files{"a": payments + "type,status / 1,2,30,2026-10-05,sct,Failed / " +
+			"2,1,30,2026-10-06,Refund,Booked"}, false},
+		"source without kinds": {files{"a": payments + "note / 1,2,30,2026-10-05,",
+			"b": payments + "type / 2,1,30,2026-10-06,Refund / 2,3,9,2026-10-06,sct"}, true},
+		"flagged original": {files{"a": payments + "type,is_reversed / 1,2,30,2026-10-05,sct,1 / " +
+			"2,1,30,2026-10-06,Refund,0 / 1,3,9,2026-10-06,sct,0"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for file, text := range c.files {
+				write(t, file, lines(text))
+			}
+			draft := runWith(t, Options{Suggest: true, Files: slices.Sorted(maps.Keys(c.files))}).stdout
+			if strings.Contains(draft, "type: [Refund]") != c.isListed {
+				t.Errorf("the draft is\n%s", draft)
+			}
+			c.prepare(t, draft).wantSuccess(t)
+		})
+	}
 }
 
 func TestLostPayees(t *testing.T) {

@@ -120,6 +120,7 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 		mirrors:     n.mirrors,
 		surveyed:    row.layout.survey(row),
 		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
+		hasKinds:    n.layouts.hasColumn(columns.Kind),
 		needsScores: n.needsListedScores(),
 	}
 	err = s.scanPayments(ctx, p, b, serial)

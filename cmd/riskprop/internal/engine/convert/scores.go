@@ -66,7 +66,8 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 func (r *scoreReader) review(log Logger) {
 	problems := r.row.problems
 	switch {
-	case r.removal != nil: // the remedies for other problems could make suspects of cleared accounts
+	// The remedies for other problems could make suspects of cleared accounts.
+	case r.removal != nil && (r.removesSuspect || problems.Count > 0):
 		*problems = ledger.Problems{}
 		problems.Add(r.removal)
 	case r.layout.Undecided != nil:
@@ -92,11 +93,12 @@ type scoreReader struct {
 	banks   *bankTable
 	written []uint32 // banks that get a folder
 
-	layout    sniff.ScoreListLayout
-	choosers  []rowChooser
-	removal   error // about the first suspect that a column says is cleared or removed
-	hasUnused bool  // the list has a column without a role
-	hasValues bool  // the column of flags has a cell that is not empty
+	layout         sniff.ScoreListLayout
+	choosers       []rowChooser
+	removal        error // about an account that a column says is cleared or removed
+	removesSuspect bool  // that account may start above 0
+	hasUnused      bool  // the list has a column without a role
+	hasValues      bool  // the column of flags has a cell that is not empty
 
 	// onlyMarks is set while the score column can be read as marks: its name allows that, and every
 	// score so far is 0 or 1. overruled counts the rows that differ from an earlier one meanwhile.
@@ -168,9 +170,6 @@ func (r *scoreReader) locate(choices []string, log Logger) (err error) {
 // agree, whereas a single mark makes it a suspect.
 func (r *scoreReader) add() {
 	row := r.row
-	if err := r.layout.CheckRow(row.Row); err != nil {
-		row.problems.Addf("%s: %w", row.place(), err)
-	}
 	name := ledger.Endpoint{ID: cell.CanonicalID(row.id(columns.ListID))}
 	if !row.blank(columns.ListBank) {
 		name.Bank = r.banks.nameOf(row.clean(columns.ListBank))
@@ -181,11 +180,7 @@ func (r *scoreReader) add() {
 	}
 	if isChosen {
 		score = r.score()
-	}
-	if r.removal == nil && (row.failed || scoreValue(score) > 0) && isChosen {
-		if err := r.layout.CheckSuspect(row.Row); err != nil {
-			r.removal = fmt.Errorf("%s: %w", row.place(), err)
-		}
+		r.checkFurther(row.failed || scoreValue(score) > 0)
 	}
 	if row.failed {
 		return
@@ -228,6 +223,22 @@ func (r *scoreReader) add() {
 	default:
 		row.fail(columns.ListScore, fmt.Sprintf("line %d gives the account %s the score %s (keep only one row)",
 			given.line, ledger.Quote(row.text(columns.ListID)), given.score))
+	}
+}
+
+// checkFurther examines the further columns of the current row. isSuspect says that its account may
+// start above 0.
+func (r *scoreReader) checkFurther(isSuspect bool) {
+	row := r.row
+	if err := r.layout.CheckRow(row.Row); err != nil {
+		row.problems.Addf("%s: %w", row.place(), err)
+	}
+	if r.removesSuspect || (r.removal != nil && !isSuspect) {
+		return
+	}
+	if err := r.layout.CheckRemoval(row.Row); err != nil {
+		r.removal = fmt.Errorf("%s: %w", row.place(), err)
+		r.removesSuspect = isSuspect
 	}
 }
 
@@ -330,11 +341,13 @@ func (r *scoreReader) reviewColumn(log Logger) {
 // warnOfMarks warns of the effects of a column that has only 0 and 1, but whose name says neither
 // that it has scores nor that it marks the suspects.
 func (r *scoreReader) warnOfMarks(log Logger) {
-	list := r.list
+	list, remedy := r.list, r.layout.Remedy
+	if r.removal != nil {
+		remedy = "name the column with the scores as --score-column"
+	}
 	if list.AtZero > 0 {
 		log.Warn("%s: the column %s has only 0 and 1, and is taken for scores, which leaves %s at 0: "+
-			"to confirm or correct that, %s",
-			list.File, list.Column, human.Count(list.AtZero, "listed account"), r.layout.Remedy)
+			"to confirm or correct that, %s", list.File, list.Column, human.Count(list.AtZero, "listed account"), remedy)
 	}
 	if r.overruled.count > 0 {
 		log.Warn("%s: the column %s gives this account both 0 and 1, so it starts at 1: "+

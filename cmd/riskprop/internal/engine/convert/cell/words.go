@@ -20,11 +20,11 @@ var vocabulary = []struct {
 	{Pending, Pending, `pending pdng provisional unposted vorgemerkt ausstehend voorlopig in-behandeling in-afwachting
 		en-attente pendiente pendente in-attesa oczekująca väntande`},
 	{Failed, Failed, `failed fail failure error errored unsuccessful cancelled canceled cancel cancellation
-		canc void voided aborted abandoned timeout timed-out insufficient-funds fehlgeschlagen fehler
+		canc void voided aborted abandoned timeout timed-out insufficient-funds stop-payment fehlgeschlagen fehler
 		abgebrochen mislukt fout geannuleerd échoué échec erreur annulé fallido cancelado anulado fallito
 		errore annullato falhou erro nieudana anulowana misslyckad`},
 	{Failed, Unknown, `deleted`}, // a flag of this name marks a change feed
-	{Unknown, Failed, `err`},
+	{Unknown, Failed, `err nsf`},
 	{Refused, Refused, `rejected reject rejection rjct declined decline denied deny denial refused refusal abgelehnt
 		abgewiesen ablehnungs geweigerd afgewezen afwijzing rejeté rejet refusé refus rechazado rechazo denegado
 		declinado rifiutato respinto rejeitado recusado odrzucona avvisad`},
@@ -67,7 +67,7 @@ const (
 	checkWords = `review|screen|sanction|fraud|compliance|risk|monitor|aml|verif|valid|decision|authentic|otp|3ds|cvv|` +
 		`cvc|avs|pru?e?f`
 	// thingWords name something that has a status of its own, but may also be the payment.
-	thingWords = `card|check|merchant|vendor|supplier|device|loan|mortgage|invoice|deliver|ship(p|ment)|fulfil|tax|legal|` +
+	thingWords = `card|karte|kaart|carte|check|merchant|vendor|supplier|device|loan|mortgage|invoice|deliver|ship(p|ment)|fulfil|tax|legal|` +
 		`subscription|mandate|contract|document|refund`
 
 	currencyWords = `currency|ccy|curr|wae?hrung|munt(soort)?|valuta|devise|waluta|moneda|moeda|divisa`

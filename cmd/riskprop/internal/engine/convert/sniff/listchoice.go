@@ -43,13 +43,18 @@ func (l *listSniffer) takeChoices(header, choices []string) (scoreColumn string)
 			l.refuse("--score-column: %w; the header has %s", cmp.Or(tabular.CheckText(header...), err), ledger.QuoteAll(header))
 		case hasValues:
 			c := all[fields[0]]
-			l.choices = append(l.choices, RowChoice{Field: c.field, Values: strings.Split(values, ","), Found: c.describe()})
+			at := slices.IndexFunc(l.choices, func(other RowChoice) bool { return other.Field == c.field })
+			if at < 0 {
+				at = len(l.choices)
+				l.choices = append(l.choices, RowChoice{Field: c.field, Found: c.describe()})
+			}
+			l.choices[at].Values = append(l.choices[at].Values, strings.Split(values, ",")...)
 			l.free = slices.DeleteFunc(l.free, func(other *listColumn) bool { return other == c })
 		default:
 			l.take(columns.ListScore, all[fields[0]])
 		}
 	}
-	if at := slices.IndexFunc(header, cell.NamesRemoval); at >= 0 && scoreColumn != "none" && l.choices == nil {
+	if at := slices.IndexFunc(all, (*listColumn).namesRemoval); at >= 0 && scoreColumn != "none" && l.choices == nil {
 		l.refuse("%w", all[at].removalError())
 	}
 	return scoreColumn
@@ -65,14 +70,14 @@ func (l *listSniffer) remedy() string {
 		"--score-column NAME=VALUE,... if some of its values do, or --score-column none if every listed account is a suspect"
 }
 
-// furtherColumn is a column of a list that has no role.
+// furtherColumn is a column of a list other than those of the accounts and banks.
 type furtherColumn struct {
 	*listColumn
-	isHarmless   func(string) bool // the test that every value must pass; nil if there is none
-	namesRemoval bool
+	isHarmless func(string) bool // the test that every value must pass; nil if there is none
+	isRemoval  bool              // see [listColumn.namesRemoval]
 }
 
-// FurtherFields returns the fields that are examined although they have no role.
+// FurtherFields returns the fields that are examined besides the accounts and banks.
 func (l *ScoreListLayout) FurtherFields() (fields []int) {
 	for _, c := range l.further {
 		fields = append(fields, c.field)
@@ -98,12 +103,11 @@ func undecided(remedy string, names ...string) error {
 
 var namesListed = cell.Matcher(`^(is)?(active|aktiv|actief|actif|listed)$`)
 
-// CheckSuspect returns an error if a column says that the account in row, which would start above
-// 0, is cleared or removed.
-func (l *ScoreListLayout) CheckSuspect(row []string) error {
+// CheckRemoval returns an error if a column says that the account in row is cleared or removed.
+func (l *ScoreListLayout) CheckRemoval(row []string) error {
 	at := slices.IndexFunc(l.further, func(c furtherColumn) bool {
 		switch text := row[c.field]; {
-		case c.namesRemoval:
+		case c.isRemoval:
 			return !cell.IsUnset(text)
 		case namesListed(c.folded) && isFlag(text):
 			return !isSet(text)
@@ -115,6 +119,13 @@ func (l *ScoreListLayout) CheckSuspect(row []string) error {
 		return nil
 	}
 	return l.further[at].removalError()
+}
+
+// namesRemoval reports whether c's name says that an account is no longer a suspect if c is set. A
+// column of figures, such as cash_withdrawn, does not.
+func (c *listColumn) namesRemoval() bool {
+	return cell.NamesRemoval(c.name) &&
+		c.all(func(text string) bool { return !isNumber(text) || isFlag(text) || IsMoment(text) || isSerial(text) })
 }
 
 // removalError returns the error for a column that says which accounts are no longer suspects.

@@ -157,8 +157,8 @@ func isText(text string) bool { return strings.ContainsFunc(text, unicode.IsLett
 
 var hasFraction = cell.Matcher(`(^|[^\d.,])0[.,]\d|\d ?%`)
 
-// isNoFraction reports whether text cannot be a score between 0 and 1, apart from these two.
-func isNoFraction(text string) bool { return isMark(text) || !isScore(text) }
+// lowersNoScore reports whether text is neither a no nor a score below 1.
+func lowersNoScore(text string) bool { return isSet(text) || !(isFlag(text) || isScore(text)) }
 
 // isNeutralText reports whether text has words, and is neither a yes, a no, a status nor a score. A
 // kind of suspicion, such as "mule", is neutral in a list of suspects.

@@ -50,6 +50,9 @@ type sample struct {
 	partial   bool  // the tables have more rows than the sample
 	places    []Row // the file and line of each row
 	readErr   error // error from the first unreadable row
+
+	mirrored       []string // kinds whose rows mostly mirror a payment; nil during a first draft
+	awaitsMirrored bool     // the draft depends on mirrored, which is still nil
 }
 
 var errGarbled = fmt.Errorf("%w, or name its encoding, as in riskprop prepare --suggest --encoding windows-1252",

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
@@ -46,7 +45,7 @@ type ScoreListLayout struct {
 	Choices []RowChoice // the rows that count are those that all of these choose
 	Remedy  string      // the advice if it is unclear who is a suspect
 	// Undecided is the reason to refuse the list for its further columns, if any. It advises to take
-	// every account for a suspect, so it holds only if no row fails [ScoreListLayout.CheckSuspect].
+	// every account for a suspect, so it holds only if no row fails [ScoreListLayout.CheckRemoval].
 	Undecided error
 
 	further []furtherColumn
@@ -215,33 +214,38 @@ func (l *listSniffer) mayNumberRows(id *listColumn) bool {
 	return id.all(isDigits) && (id.countsRows() || id.isRowNumber() || isPair)
 }
 
-// watchFurther lists the columns without a role. mustBeHarmless says that the score column is still
+// watchFurther lists the further columns. mustBeHarmless says that the score column is still
 // unknown. Without a header, the documented order then puts the scores after the ids.
 func (l *listSniffer) watchFurther(mustBeHarmless bool) {
 	var names []string
 	var last *listColumn
 	for _, c := range l.free {
-		further := furtherColumn{listColumn: c, namesRemoval: cell.NamesRemoval(c.name)}
+		further := furtherColumn{listColumn: c, isRemoval: c.namesRemoval()}
 		switch {
 		case !mustBeHarmless:
+			further.isHarmless = anyText
 		case l.choices == nil:
 			further.isHarmless = c.harmlessValues(l.isAccount)
-		case c.all(isNoFraction): // the user has said who is a suspect, but has not waived any scores
-			further.isHarmless = isNoFraction
+		case further.isRemoval:
+			further.isHarmless = anyText
+		case !l.headerless || !isScore(c.values[0]): // the user has chosen rows, but has not waived any scores
+			further.isHarmless = lowersNoScore
 		}
-		if mustBeHarmless && further.isHarmless == nil {
+		if further.isHarmless == nil {
 			names = append(names, c.name)
 			last = c
 		}
 		l.further = append(l.further, further)
 	}
-	switch {
+	switch score := l.chosen[columns.ListScore]; {
 	case l.headerless && len(names) == 1 && isScore(last.values[0]):
 		l.take(columns.ListScore, last)
 		l.further = nil
 		l.watchFurther(false)
 	case names != nil:
 		l.undecided = undecided(l.remedy(), names...)
+	case score != nil:
+		l.further = append(l.further, furtherColumn{listColumn: score})
 	}
 }
 

@@ -20,11 +20,30 @@ import (
 
 // SuggestMapping drafts a YAML mapping for the transaction tables and customer lists in paths. own
 // is the name of the exporting bank, and encoding that of the tables. Both may be empty.
-func SuggestMapping(paths []string, own, encoding string) (string, error) {
+//
+// If a kind's name may mean a reversal, findMirrored is called with a first draft. It returns the
+// kinds whose rows mostly mirror an earlier payment.
+func SuggestMapping(paths []string, own, encoding string, findMirrored func(draft string) []string) (string, error) {
 	samples, err := readSamples(paths, encoding)
 	if err != nil {
 		return "", err
 	}
+	first, err := draftMapping(samples, own)
+	if err != nil || !slices.ContainsFunc(samples, func(s *sample) bool { return s.awaitsMirrored }) {
+		return first, err
+	}
+	mirrored := append([]string{}, findMirrored(first)...)
+	for _, s := range samples {
+		s.mirrored = mirrored
+		for _, c := range s.columns {
+			c.taken, c.key = false, ""
+		}
+	}
+	return draftMapping(samples, own)
+}
+
+// draftMapping assigns roles to the columns of samples, and returns the mapping.
+func draftMapping(samples []*sample, own string) (string, error) {
 	payments, lists := classifySamples(samples)
 	if payments[0].rows == 0 {
 		return "", fmt.Errorf("%s: the table has no rows to draft a mapping from", payments[0].paths[0])
@@ -140,7 +159,7 @@ func (d *draft) transactions(own string) {
 	if words := direction.topValues(func(text string) bool { return !isDirection(text) }); len(words) > 0 {
 		d.add("# direction: {debit: [], credit: []}", "classify these values: "+ledger.QuoteAll(words))
 	}
-	d.filters(kinds, when.profile)
+	d.filters(kinds)
 	d.suggestSkips(id)
 	d.time(when.profile, timed, own == "" && !statement)
 	if d.common == nil {
@@ -304,7 +323,7 @@ var (
 // filters drafts the "skip" and "reversals" keys. If a flag such as is_reversed marks the original
 // payments, they are skipped. Their reversals must then be skipped too, or they would cancel other
 // payments.
-func (d *draft) filters(kinds, when *profile) {
+func (d *draft) filters(kinds *profile) {
 	var skip, warnings []string
 	condition := func(c *profile, values []string) string {
 		c.taken = true
@@ -327,9 +346,11 @@ func (d *draft) filters(kinds, when *profile) {
 	if undone != nil && marks != nil {
 		values = flagValues(marks, true)
 	} else if len(values) == 0 {
-		marks, values = kinds, d.reversalKinds(kinds, when)
+		marks, values = kinds, kinds.topValues(cell.MayBeReversal)
+		d.awaitsMirrored = len(values) > 0 && d.mirrored == nil
+		values = slices.DeleteFunc(values, func(kind string) bool { return !slices.Contains(d.mirrored, kind) })
 	}
-	if undone != nil {
+	if undone != nil && !d.awaitsMirrored { // the first draft keeps the payments that may be mirrored
 		skip = append(skip, condition(undone, flagValues(undone, true)))
 		warnings = append(warnings, "were the flagged payments reversed?")
 		if len(values) > 0 {

@@ -70,32 +70,6 @@ func (c *profile) isStatusFlag() bool {
 	return (c.Flag == cell.Booked || c.Flag.IsUnbooked()) && c.mostly(isFlag)
 }
 
-// reversalKinds returns the kinds whose name may mean a reversal, and most of whose rows have the
-// accounts and the amount of a row of another kind that is not later. when may be nil.
-func (d *draft) reversalKinds(kinds, when *profile) []string {
-	names := kinds.topValues(cell.MayBeReversal)
-	if len(names) == 0 {
-		return nil
-	}
-	keys := []string{"source", "destination", "account", "counterparty", "amount", "debit", "credit"}
-	compared := slices.DeleteFunc(slices.Clone(d.columns), func(c *profile) bool { return !slices.Contains(keys, c.key) })
-	key := func(row int) string { return strings.Join(valuesIn(compared, row), "\x00") }
-	days := d.days(when)
-	first := make(map[string]cell.Day)
-	for row, kind := range kinds.cells {
-		if day, seen := first[key(row)]; !slices.Contains(names, kind) && (!seen || days[row] < day) {
-			first[key(row)] = days[row]
-		}
-	}
-	mirrored := make(map[string]int)
-	for row, kind := range kinds.cells {
-		if day, seen := first[key(row)]; seen && day <= days[row] {
-			mirrored[kind]++
-		}
-	}
-	return slices.DeleteFunc(names, func(kind string) bool { return 2*mirrored[kind] <= kinds.values[kind] })
-}
-
 // differsWithin reports whether any two rows with the same id differ in column c.
 func (c *profile) differsWithin(id *profile) bool {
 	earlier := make(map[string]string)
@@ -132,21 +106,19 @@ func (d *draft) whyNotID(c *profile, sides, amounts []*profile) string {
 	return ""
 }
 
-// rowsDiffer reports whether rows a and b hold different [valuesIn] columns.
+// rowsDiffer reports whether rows a and b hold different sets of values in columns. It ignores
+// signs, and which column holds which value.
 func rowsDiffer(columns []*profile, a, b int) bool {
-	return !slices.Equal(valuesIn(columns, a), valuesIn(columns, b))
-}
-
-// valuesIn returns the set of values that a row holds in columns. It ignores signs, and which
-// column holds which value.
-func valuesIn(columns []*profile, row int) (texts []string) {
-	for _, c := range columns {
-		if c != nil && c.cells != nil && c.cells[row] != "" {
-			texts = append(texts, strings.Trim(c.cells[row], "+-()"))
+	values := func(row int) (texts []string) {
+		for _, c := range columns {
+			if c != nil && c.cells != nil && c.cells[row] != "" {
+				texts = append(texts, strings.Trim(c.cells[row], "+-()"))
+			}
 		}
+		slices.Sort(texts)
+		return slices.Compact(texts)
 	}
-	slices.Sort(texts)
-	return slices.Compact(texts)
+	return !slices.Equal(values(a), values(b))
 }
 
 // holder drafts the "account" column for statements that leave the payer or payee empty when it is

@@ -36,24 +36,6 @@ func (c *profile) readDays(layout string) (read int, days cell.Span) {
 	return read, days
 }
 
-// days returns the day of each row according to the time column c, which may be nil. A number that
-// is not a date, such as a step, is taken as it is, since it still orders the rows.
-func (s *sample) days(c *profile) []cell.Day {
-	days := make([]cell.Day, s.rows)
-	if c == nil {
-		return days
-	}
-	layouts, _ := layoutsOf(c)
-	if c.mostly(isUnix) {
-		layouts = []string{"unix"}
-	}
-	clock := cell.NewClock(config.Time{Layout: cmp.Or(layouts...)})
-	for row, text := range c.cells {
-		days[row], _ = clock.Read(text) // the conversion reports an unreadable date
-	}
-	return days
-}
-
 // hasSerialDates reports whether c holds spreadsheet serial dates, possibly mixed with other
 // formats.
 func (c *profile) hasSerialDates() bool {
