@@ -45,8 +45,9 @@ type Record struct {
 	// Screened says that every finding which makes the sums wrong has raised an alarm. Releases up
 	// to 0.9.0 only warned of most.
 	Screened bool `json:"screened,omitempty"`
-	// Checks is the version of the checks that the export has passed, or 0 in releases up to 0.10.0.
-	// Data with an earlier version than [CurrentChecks] are prepared again before a new attempt.
+	// Checks is the version of the checks that the export has passed, or 0 in releases up to
+	// 0.10.0. Data with an earlier version than [CurrentChecks] are prepared again before a new
+	// attempt.
 	Checks int `json:"checks,omitempty"`
 
 	// Written describes the data files as they were built, by name. It omits totals.json, and is

@@ -129,8 +129,8 @@ func ClassifyLabel(cell string) Label {
 // "cleared", "false positive" or "no further action". It returns false for 0, "no" and "normal".
 func Clears(label string) bool {
 	padded := " " + strings.Join(words(label), " ") + " "
-	hasVerdict := slices.ContainsFunc(verdicts, func(phrase string) bool { return strings.Contains(padded, " "+phrase+" ") })
-	return closesAs(label, dismissals) || (hasVerdict && ClassifyLabel(label) == Negative)
+	has := func(phrase string) bool { return strings.Contains(padded, " "+phrase+" ") }
+	return closesAs(label, dismissals) || (slices.ContainsFunc(verdicts, has) && ClassifyLabel(label) == Negative)
 }
 
 // Reports reports whether label states that a report was filed, as in "Closed - SAR Filed". It

@@ -199,8 +199,8 @@ func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Re
 	}
 }
 
-// samePayments reports whether the folder dir has the transactions file that month's folder had when
-// it was written with the record old.
+// samePayments reports whether the folder dir has the transactions file that month's folder had
+// when it was written with the record old.
 func (b *Builder) samePayments(month store.Month, dir string, old step.Record) bool {
 	hash := func(dir string) string { return store.HashFile(filepath.Join(dir, store.TransactionsFile)) }
 	if written := old.Written[store.TransactionsFile].Hash; written != "" {

@@ -119,8 +119,8 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 	return store.WriteRecord(out.Dir, record)
 }
 
-// writeFormerTotals writes the totals in dir with the caveats that an earlier release gave them. That
-// release had other findings, and raised one of alarms for each.
+// writeFormerTotals writes the totals in dir with the caveats that an earlier release gave them.
+// That release had other findings, and raised one of alarms for each.
 func writeFormerTotals(w io.Writer, dir string, alarms alarm.List) error {
 	totals, err := store.DecodeTotals(dir)
 	if err != nil {

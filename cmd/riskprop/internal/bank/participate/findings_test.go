@@ -197,7 +197,8 @@ func TestFindingsLeaveTheHistoryUsable(t *testing.T) {
 	}
 	l.start("alice", history).ends(cli.StatusFailed, "alarm") // its own run is new
 
-	// A month that an unaccepted finding has held back stays so when the finding is worded otherwise.
+	// A month that an unaccepted finding has held back stays so when the finding is worded
+	// otherwise.
 	l.asOfRelease10(history, formerAlarm)
 	l.write(mapping, original+"dismiss: [mixed-statuses]\n")
 	if o := l.untilSession(month); o.Trained[history] != 0 {
@@ -205,7 +206,8 @@ func TestFindingsLeaveTheHistoryUsable(t *testing.T) {
 	}
 }
 
-// History of an earlier release gets no alarm for a new finding, whatever makes it be prepared again.
+// History of an earlier release gets no alarm for a new finding, whatever makes it be prepared
+// again.
 func TestFormerHistoryGetsNoNewAlarm(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

@@ -111,7 +111,8 @@ func TestDoubtsBecomeAlarms(t *testing.T) {
 		for _, c := range totals.Caveats {
 			caveats = append(caveats, c.Kind)
 		}
-		if len(reply.Alarms) != len(want) || len(reply.Alarms.OfKind(alarm.Doubt)) != len(want) || !slices.Equal(caveats, want) {
+		if len(reply.Alarms) != len(want) || len(reply.Alarms.OfKind(alarm.Doubt)) != len(want) ||
+			!slices.Equal(caveats, want) {
 			t.Errorf("alarms %q and caveats %q, want %q", reply.Alarms.Texts(), caveats, want)
 		}
 		if text := fmt.Sprint(reply.Alarms.Texts(), totals.Caveats); strings.Contains(text, "SECRET") {

@@ -30,7 +30,8 @@ type advice struct {
 // The last doubt has the advice for all of them.
 func (n *network) doubtColumns(l *layout) {
 	var a advice
-	// If the payment's own status says that all rows are booked, another column may be about something else.
+	// If the payment's own status says that all rows are booked, another column may be about
+	// something else.
 	isContradicted := slices.ContainsFunc(l.surveyed, func(c *surveyedColumn) bool {
 		return c.Topic == cell.Status && len(c.counted(c.isBooked)) == len(c.values) && c.values != nil
 	})
@@ -75,7 +76,8 @@ func (c *surveyedColumn) describe(ofSource string, evidence []*columnValue) stri
 	var list []string
 	remedy := ""
 	for _, v := range shown {
-		text := fmt.Sprintf("%s (%s, %s", ledger.Quote(v.text), human.Count(v.all.rows, "row"), v.all.amount().FloatString(2))
+		rows := human.Count(v.all.rows, "row")
+		text := fmt.Sprintf("%s (%s, %s", ledger.Quote(v.text), rows, v.all.amount().FloatString(2))
 		if v.isMirrored {
 			text += ", most of which mirror an earlier payment"
 		}
@@ -151,7 +153,8 @@ func (a *advice) text(l *layout, m *config.Map) (text string) {
 		text += "; set the following keys in that source"
 	}
 	if a.hasReversed {
-		text += "; a row that undoes another must be kept, and its value listed under reversals, or the other would count"
+		text += "; a row that undoes another must be kept, and its value listed under reversals, " +
+			"or the other would count"
 	}
 	if a.only != nil {
 		text += "; to keep just the booked rows, " + setting("only", l.Only, a.only, false) +

@@ -62,11 +62,23 @@ func (b *booker) book(r *parsedRow) {
 	if affectsSums && !isReversal {
 		b.recordPayee(p)
 	}
-	if !isReversal && b.hasKinds {
-		b.mirrors.add(&p, b.row.has(columns.Account) && !b.row.layout.oneSided())
+	if b.hasKinds {
+		b.recordForMirrors(&p)
 	}
 	// Add p even if it is outside the date range, since a reversal may match it.
 	b.journal.add(b.row, p)
+}
+
+// recordForMirrors passes p to b.mirrors, unless it is netted already. A minus alone does not net a
+// reversal whose payer and payee are swapped.
+func (b *booker) recordForMirrors(p *payment) {
+	isOfStatement := b.row.has(columns.Account)
+	switch {
+	case p.flags&reverses == 0:
+		b.mirrors.add(p, isOfStatement && !b.row.layout.oneSided())
+	case !isOfStatement && p.flags&(eitherWay|orSwapped) == 0 && b.kinds.list[p.kind].mayReverse:
+		b.mirrors.add(p, true)
+	}
 }
 
 // recordIncluded updates the diagnostics for the kind and payee of p, a payment that is included in

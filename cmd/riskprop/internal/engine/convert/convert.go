@@ -74,9 +74,9 @@ type Job struct {
 	Days     bool   // add up payments by day instead of by period
 	Serial   bool   // parse sequentially, as a reference for tests
 
-	// ScoreColumns may name the column of Scores that has the scores or marks the suspects, or "none"
-	// if there is none. Otherwise the header must settle the question. Each entry of the form
-	// "COLUMN=VALUE,..." limits the rows that count.
+	// ScoreColumns may name the column of Scores that has the scores or marks the suspects, or
+	// "none" if there is none. Otherwise the header must settle the question. Each entry of the
+	// form "COLUMN=VALUE,..." limits the rows that count.
 	ScoreColumns []string
 
 	// KeepDoubtful turns a [Doubt] from a problem into a warning. The caller must then have a

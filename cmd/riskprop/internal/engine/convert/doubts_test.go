@@ -46,7 +46,8 @@ var (
 
 	// columnDoubts gives the kind of each doubt about a column by a part of its summary.
 	columnDoubts = map[string]string{
-		"may not be booked": "payment-status", "may undo other": "payment-kind", "several currencies:": "payment-currency",
+		"may not be booked": "payment-status", "may undo other": "payment-kind",
+		"several currencies:": "payment-currency",
 	}
 )
 

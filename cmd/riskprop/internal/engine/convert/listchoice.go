@@ -40,6 +40,7 @@ func (c rowChooser) review(file string, problems *ledger.Problems, log Logger) {
 		report = problems.Addf
 	}
 	if unmatched != nil {
-		report("%s: no row has the values %s of --score-column: choose among %s", file, ledger.QuoteAll(unmatched), c.Found)
+		report("%s: no row has the values %s of --score-column: choose among %s",
+			file, ledger.QuoteAll(unmatched), c.Found)
 	}
 }

@@ -27,17 +27,18 @@ type mirrorRow struct {
 	direction int8 // 1 or -1, by the order of the accounts
 
 	lacksAccount bool
-	isEntry      bool // it is from a statement, where a row with the same direction is the other account's entry
+	mustTurn     bool
 }
 
-// add records p, which is not a reversal. isOfStatement says that its table is a statement.
-func (m *mirrors) add(p *payment, isOfStatement bool) {
+// add records p. mustTurn says that it mirrors no payment with the same direction, as in a
+// statement, where that is the other account's entry.
+func (m *mirrors) add(p *payment, mustTurn bool) {
 	key := binary.LittleEndian.AppendUint64(make([]byte, 0, 16), p.pair())
 	key = binary.LittleEndian.AppendUint64(key, uint64(p.amount))
 	row := mirrorRow{hash: xxhash.Sum64(key), day: p.day, kind: p.kind} // unseeded, so that each run has the same sample
 	row.direction = int8(cmp.Compare(p.source, p.destination))
 	row.lacksAccount = p.source == 0 || p.destination == 0
-	row.isEntry = isOfStatement
+	row.mustTurn = mustTurn
 	if len(m.rows) == maxHashes && m.mask < math.MaxUint32 {
 		m.mask = 2*m.mask + 1
 		m.rows = slices.DeleteFunc(m.rows, func(r mirrorRow) bool { return r.hash&m.mask != 0 })
@@ -52,14 +53,16 @@ func (m *mirrors) add(p *payment, isOfStatement bool) {
 func (r mirrorRow) mirrors(p mirrorRow, kinds []kind) bool {
 	sendsBack := p.direction != r.direction
 	if kinds[r.kind].mayReverse {
-		return p.kind != r.kind && (sendsBack || !r.isEntry)
+		return p.kind != r.kind && (sendsBack || !r.mustTurn)
 	}
 	return p.kind != r.kind && sendsBack && !r.lacksAccount && !kinds[p.kind].mayReverse
 }
 
 // balances returns, for each kind, how many more of its rows in w mirror a payment than do not.
 func (m *mirrors) balances(kinds []kind, w *window) []int {
-	parallel.Sort(m.rows, func(a, b mirrorRow) int { return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.day, b.day)) })
+	parallel.Sort(m.rows, func(a, b mirrorRow) int {
+		return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.day, b.day))
+	})
 	balances := make([]int, len(kinds))
 	var firsts []mirrorRow // the earliest row of each kind and direction with the current hash
 	next := 0              // the first row that was not yet considered for firsts
@@ -69,7 +72,8 @@ func (m *mirrors) balances(kinds []kind, w *window) []int {
 		}
 		for ; next < len(m.rows) && m.rows[next].hash == r.hash && m.rows[next].day <= r.day; next++ {
 			p := m.rows[next]
-			if !slices.ContainsFunc(firsts, func(f mirrorRow) bool { return f.kind == p.kind && f.direction == p.direction }) {
+			isAlike := func(f mirrorRow) bool { return f.kind == p.kind && f.direction == p.direction }
+			if !slices.ContainsFunc(firsts, isAlike) {
 				firsts = append(firsts, p)
 			}
 		}

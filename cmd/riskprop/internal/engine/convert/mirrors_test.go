@@ -16,6 +16,7 @@ func TestKindsThatMayUndoPayments(t *testing.T) {
 			"transactions: {source: from, destination: to, amount: amount, time: date, kind: type}"
 
 		back     = "2,1,100,2026-10-07,@ / 4,3,400,2026-10-06,@"
+		negative = "2,1,-100,2026-10-07,@ / 4,3,-400,2026-10-06,@"
 		again    = "1,2,100,2026-10-07,@ / 3,4,400,2026-10-07,@"
 		other    = "2,1,150,2026-10-07,@ / 4,3,350,2026-10-07,@"
 		earlier  = "2,1,100,2026-10-04,@ / 4,3,400,2026-10-04,@ / 5,6,1,2026-10-04,Transfer / 5,6,-1,2026-10-04,Transfer"
@@ -23,8 +24,8 @@ func TestKindsThatMayUndoPayments(t *testing.T) {
 	)
 	const counted, asked, netted = "counted", "asked", "netted"
 	for _, c := range []struct{ kind, rows, want string }{
-		{"ACH Return", back, netted}, {"RVSL", back, netted}, {"Refund", again, netted}, {"Rücklastschrift", back, netted},
-		{"Fee reversal", back, netted},
+		{"ACH Return", back, netted}, {"RVSL", back, netted}, {"Refund", again, netted},
+		{"Rücklastschrift", back, netted}, {"Fee reversal", back, netted}, {"Storno", negative, netted},
 
 		{"Loan", back, asked}, {"Return of capital", back, asked}, {"Reverse repo", back, asked},
 		{"Storno", other, asked}, {"Card reversal", earlier, asked}, {"Returned item", halfBack, asked},
@@ -44,7 +45,9 @@ func TestKindsThatMayUndoPayments(t *testing.T) {
 				return
 			}
 			o.wantDoubts(t, "payment-kind", c.kind)
-			prepare(t, lines(mapping)+o.waysOut(), table).wantSum(t, 1200)
+			if c.rows != negative {
+				prepare(t, lines(mapping)+o.waysOut(), table).wantSum(t, 1200)
+			}
 			pasted := prepare(t, lines(mapping)+reversalsAdvice.FindString(o.said()), table)
 			if c.want == asked {
 				pasted.wantProblem(t, "FILL IN")
@@ -60,7 +63,8 @@ func TestKindsThatMayUndoPayments(t *testing.T) {
 func TestMirrorsOfPaymentsThatAreAddedUp(t *testing.T) {
 	table := octoberHeader + ",k" + numbered(" / 1,a%d,100,1.10.26,sct / 1,a%[1]d,250,1.10.26,sct", 1500) +
 		numbered(" / a%d,1,100,3.10.26,back", 3)
-	prepare(t, lines(octoberMap+", kind: k}"), lines(table)).wantDoubts(t, "payment-kind", `"back" (3 rows, 300.00, most`)
+	prepare(t, lines(octoberMap+", kind: k}"), lines(table)).
+		wantDoubts(t, "payment-kind", `"back" (3 rows, 300.00, most`)
 }
 
 // A withdrawal does not mirror a deposit, and a refund does not mirror a later payment.
@@ -78,9 +82,10 @@ func TestDraftedReversals(t *testing.T) {
 		files
 		isListed bool
 	}{
-		"other entry": {files{"a": statement + "1,2,-30,2026-10-06,Refund / 2,1,30,2026-10-06,In / 1,3,9,2026-10-06,In"}, false},
-		"statement":   {files{"a": statement + "1,2,-30,2026-10-06,Refund / 1,2,30,2026-10-05,In"}, true},
-		"same day":    {files{"a": payments + "type / 1,2,30,2026-10-06,Debit / 2,1,30.00,2026-10-06,Refund"}, true},
+		"other entry": {files{"a": statement + "1,2,-30,2026-10-06,Refund / " +
+			"2,1,30,2026-10-06,In / 1,3,9,2026-10-06,In"}, false},
+		"statement": {files{"a": statement + "1,2,-30,2026-10-06,Refund / 1,2,30,2026-10-05,In"}, true},
+		"same day":  {files{"a": payments + "type / 1,2,30,2026-10-06,Debit / 2,1,30.00,2026-10-06,Refund"}, true},
 		"failed": {files{"a": payments + "type,status / 1,2,30,2026-10-05,sct,Failed / " +
 			"2,1,30,2026-10-06,Refund,Booked"}, false},
 		"source without kinds": {files{"a": payments + "note / 1,2,30,2026-10-05,",

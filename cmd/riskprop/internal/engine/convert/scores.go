@@ -107,7 +107,7 @@ type scoreReader struct {
 
 	unknown      map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
 	unmatched    tally                           // counts the accounts in unknown
-	partlyChosen tally                           // counts rows that the choosers treat otherwise than an earlier one of the account
+	partlyChosen tally                           // counts accounts with chosen and other rows
 	folderless   tally                           // counts listed accounts at banks that get no folder
 }
 

@@ -25,7 +25,8 @@ func (n *network) watch(row *cursor) {
 	var all []int
 	for field := range row.Header {
 		all = append(all, field)
-		// Warehouses add columns, such as a load date, that would make duplicate rows look different.
+		// Warehouses add columns, such as a load date, that would make duplicate rows look
+		// different.
 		isOfWarehouse := row.Format == tables.Parquet || field >= len(row.Reader.Header)
 		if !isOfWarehouse || slices.Contains(known, field) {
 			row.used = append(row.used, field)

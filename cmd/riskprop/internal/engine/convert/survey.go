@@ -14,8 +14,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// maxTexts limits the texts recorded for a column, which may turn out to be free text. As many again
-// are recorded if they are evidence.
+// maxTexts limits the texts recorded for a column, which may turn out to be free text. As many
+// again are recorded if they are evidence.
 const maxTexts = 400
 
 // surveyedColumn collects the values of a column from all files of a layout, in order to tell
@@ -146,14 +146,16 @@ func (c *surveyedColumn) accepts(text string, meaning cell.Meaning) bool {
 
 // counted returns the values that occur in rows that count and that pass test.
 func (c *surveyedColumn) counted(test func(*columnValue) bool) []*columnValue {
-	return slices.DeleteFunc(slices.Clone(c.values), func(v *columnValue) bool { return v.counted.count == 0 || !test(v) })
+	isOmitted := func(v *columnValue) bool { return v.counted.count == 0 || !test(v) }
+	return slices.DeleteFunc(slices.Clone(c.values), isOmitted)
 }
 
 // isBooked reports whether v is known to mean booked. "Approved" may be an earlier stage than
 // "settled", or be about something else if the column has no telling name.
 func (c *surveyedColumn) isBooked(v *columnValue) bool {
 	isSure := func(other *columnValue) bool { return other.meaning == cell.Booked }
-	return v.meaning == cell.Booked || (v.meaning == cell.Approved && c.IsNamed() && !slices.ContainsFunc(c.values, isSure))
+	return v.meaning == cell.Booked ||
+		(v.meaning == cell.Approved && c.IsNamed() && !slices.ContainsFunc(c.values, isSure))
 }
 
 // isStatus reports whether the column holds the payment's status, and "only" does not name it. A

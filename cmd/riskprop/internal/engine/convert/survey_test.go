@@ -50,16 +50,19 @@ func column(text string) (name string, booked, unbooked []string) {
 // These columns need no line in the mapping, and the draft drops none of their rows.
 func TestHarmlessColumns(t *testing.T) {
 	for _, text := range []string{
-		"Channel = web|branch", "State = OK|TX", "Result = legit|fraud", "Outcome = TP|FP", "Info = Rent|Returned goods|Paid",
-		"Payment Info = Rent|Wages", "Estado = SP|RJ", "Country/State = US|CA", "language = en|ko", "name = Chou, Wei|Held",
-		"Memo = Return|Refund - order 7|Failed delivery fee|Pending review of rent", "Product = Reverse repo|REVERSE_REPO",
-		"Status = Completed|Settled|Paid", "Status = Approved", "Status = A", "Status Updated By = ann|bo",
-		"marital_status = Married|Single", "Counterparty Status = Verified|Pending", "KYC = Failed|Passed",
-		"Card Status = Blocked|Active", "Fulfillment Status = shipped|pending", "dispute_status = Rejected|Approved", "Transaction Fraud Status = Pending|Clear",
-		"isError = 0", "error_code = |0000|none", "reject_reason = ", "Error message = No error|", "success = true",
-		"failed_logins = 0|3", "pending_transaction_id = |x7", "errorBalanceOrig = 0|12.5", "is_refund = N|Y", "Return = 0.02|0.05", "reversible = Y|N",
-		"settled_at = 2026-10-01|", "Paid = 12.50|7.25", "is_fraud = 0|1",
-		"ccy = 978", "ccy = EUR|€|eur", "fx_ccy = |USD", "Limit = ALL|TOP", "Country = CHE|ESP|NLD", "MCC = 978|392",
+		"Channel = web|branch", "State = OK|TX", "Result = legit|fraud", "Outcome = TP|FP",
+		"Info = Rent|Returned goods|Paid", "Payment Info = Rent|Wages", "Estado = SP|RJ",
+		"Country/State = US|CA", "language = en|ko", "name = Chou, Wei|Held",
+		"Memo = Return|Refund - order 7|Failed delivery fee|Pending review of rent",
+		"Product = Reverse repo|REVERSE_REPO", "Status = Completed|Settled|Paid", "Status = Approved",
+		"Status = A", "Status Updated By = ann|bo", "marital_status = Married|Single",
+		"Counterparty Status = Verified|Pending", "KYC = Failed|Passed", "Card Status = Blocked|Active",
+		"Fulfillment Status = shipped|pending", "dispute_status = Rejected|Approved",
+		"Transaction Fraud Status = Pending|Clear", "isError = 0", "error_code = |0000|none",
+		"reject_reason = ", "Error message = No error|", "success = true", "failed_logins = 0|3",
+		"pending_transaction_id = |x7", "errorBalanceOrig = 0|12.5", "is_refund = N|Y", "Return = 0.02|0.05",
+		"reversible = Y|N", "settled_at = 2026-10-01|", "Paid = 12.50|7.25", "is_fraud = 0|1", "ccy = 978",
+		"ccy = EUR|€|eur", "fx_ccy = |USD", "Limit = ALL|TOP", "Country = CHE|ESP|NLD", "MCC = 978|392",
 		"Valuta = 01.10.2026|02.10.2026", "is_foreign_currency = True|False", "Symbol = USD|AAPL|MSFT|KO|EUR",
 	} {
 		name, values, _ := column(text)
@@ -68,7 +71,8 @@ func TestHarmlessColumns(t *testing.T) {
 			o := prepare(t, bareMap, table)
 			o.wantSum(t, sum)
 			o.wantSilence(t)
-			if !slices.Contains([]string{"fx_ccy", "settled_at", "pending_transaction_id"}, name) { // the draft maps these
+			mappedByDraft := []string{"fx_ccy", "settled_at", "pending_transaction_id"}
+			if !slices.Contains(mappedByDraft, name) {
 				table = strings.Replace(table, "f,t,x", "from,to,amount", 1)
 				prepare(t, suggestFor(t, table).stdout, table).wantSum(t, sum)
 			}
@@ -80,24 +84,29 @@ func TestHarmlessColumns(t *testing.T) {
 // in, and the offered ignore line keeps every row.
 func TestAdviceAboutColumns(t *testing.T) {
 	for text, isComplete := range map[string]bool{
-		"Outcome = Success != Failed|FAILED_NO_FUNDS": true, "Response = Approved != Declined - limit|Error (timeout)": true,
-		"Stage = booked|BOOKED|Settled != voided": true, "Vorgang = gebucht != nicht gebucht|Umsatz vorgemerkt": true,
-		"Traitement = exécuté|exe\u0301cute\u0301e != rejetée": true, "Situação = concluída != recusada": true,
+		"Outcome = Success != Failed|FAILED_NO_FUNDS":             true,
+		"Response = Approved != Declined - limit|Error (timeout)": true,
+		"Stage = booked|BOOKED|Settled != voided":                 true,
+		"Vorgang = gebucht != nicht gebucht|Umsatz vorgemerkt":    true,
+		"Traitement = exécuté|exe\u0301cute\u0301e != rejetée":    true, "Situação = concluída != recusada": true,
 		"customer_payment_status = posted != Payment failed": true, "Ntry.Sts.Cd = BOOK != PDNG": true,
-		"isError = 0|0.0 != 1": true, "reject_reason = |n/a != AC04": true, "Ablehnungsgrund =  != Deckung": true,
-		"is_settled = Y != N": true, "payment.is_cancelled = false != true": true,
+		"isError = 0|0.0 != 1": true, "reject_reason = |n/a != AC04": true,
+		"Ablehnungsgrund =  != Deckung": true, "is_settled = Y != N": true,
+		"payment.is_cancelled = false != true": true,
 
 		"Status = A != Z": false, "txn_status = 01 != 02": false, "AUTH_STAT = true != false": false,
-		"Transaction Result = legit != fraud": false, "Result = OK != E17": false, "Result = 00 != Declined by issuer": false,
-		"Status = booked != ": false, "Status =  != denied": false, "status = проведён != отклонён": false,
-		"Status = Settled != Approved|Declined": false, "Status = settled != processing": false,
-		"Outcome = Completed != Reversed": false, "Outcome = Completed != Returned|Failed": false,
-		"Memo = Rent|Wages != Cancelled": false, "Screening = OK != Blocked": false, "Status = #a: [b], c != a*": false,
-		"return_code =  != R01": false, "Errors? =  != Bad PIN": false, "cancelled_at =  != 2026-10-01": false,
+		"Transaction Result = legit != fraud": false, "Result = OK != E17": false,
+		"Result = 00 != Declined by issuer": false, "Status = booked != ": false, "Status =  != denied": false,
+		"status = проведён != отклонён": false, "Status = Settled != Approved|Declined": false,
+		"Status = settled != processing": false, "Outcome = Completed != Reversed": false,
+		"Outcome = Completed != Returned|Failed": false, "Memo = Rent|Wages != Cancelled": false,
+		"Screening = OK != Blocked": false, "Status = #a: [b], c != a*": false, "return_code =  != R01": false,
+		"Errors? =  != Bad PIN": false, "cancelled_at =  != 2026-10-01": false,
 		"Check Status = Paid != Void": false, "card_details.status = CAPTURED != FAILED": false,
 		"Analyst Decision = Approved != Rejected": false, "Ruling = Approved != Rejected": false,
-		"Status = Gebucht != Storniert": false, "reversal_of =  != T17": false, "Ntry.RtrInf.Rsn.Cd =  != AC04": false,
-		"is_reversed = 0 != 1": false, "cleared = Y != N": false, "booked_flag = X != ": false,
+		"Status = Gebucht != Storniert": false, "reversal_of =  != T17": false,
+		"Ntry.RtrInf.Rsn.Cd =  != AC04": false, "is_reversed = 0 != 1": false, "cleared = Y != N": false,
+		"booked_flag = X != ": false,
 	} {
 		t.Run(text, func(t *testing.T) {
 			name, booked, unbooked := column(text)
@@ -177,7 +186,8 @@ func TestEvidenceInParquetAndPartitions(t *testing.T) {
 	}
 	paid := row{"1", "2", 3, "first", []int32{1}, bytes.Repeat([]byte{0xff}, 1<<20+1)}
 	prepare(t, bareMap, table(paid)).wantSum(t, 3)
-	prepare(t, bareMap, table(paid, row{F: "1", T: "2", X: 40, Outcome: "Failed"})).wantDoubts(t, "payment-status", "stage")
+	prepare(t, bareMap, table(paid, row{F: "1", T: "2", X: 40, Outcome: "Failed"})).
+		wantDoubts(t, "payment-status", "stage")
 	// A warehouse's own columns do not hide that rows are identical.
 	prepare(t, bareMap, table(paid, row{F: "1", T: "2", X: 3, Outcome: "second"})).wantDoubts(t, "identical-rows", "")
 

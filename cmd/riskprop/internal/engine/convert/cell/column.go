@@ -42,8 +42,8 @@ var (
 	namesStatus     = Matcher(`statu[st]|stat$|^(` + replyWords + `)$|(result|` + replyWords + `)(code|cd)$`)
 	abbreviates     = Matcher(`(?i)(^|[^aeiour])sts`) // needs the name's separators, or "costs" would match
 	namesState      = Matcher(`^(` + stateWords + `|` + replyWords + `)(code|cd)?$`)
-	namesBareStatus = Matcher(`^(statu[st]|sts|stat|info|current|processing|name|value|` + stateWords + `|` + replyWords +
-		`|` + detailWords + `)*$`)
+	namesBareStatus = Matcher(`^(statu[st]|sts|stat|info|current|processing|name|value|` + stateWords +
+		`|` + replyWords + `|` + detailWords + `)*$`)
 	namesCurrency = Matcher(`(` + currencyWords + `)(code|cd|iso|id|no|num|number|numeric|name)*$`)
 	namesReason   = Matcher(reasonWords)
 	namesReturn   = Matcher(`^(` + reasonWords + `|` + flagWords + `|code)*(` + returnWords + `)` +

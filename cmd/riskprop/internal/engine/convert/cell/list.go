@@ -22,7 +22,8 @@ func NamesRemoval(name string) bool { return namesRemoval(tabular.Fold(name)) }
 // SaysRemoved reports whether a value in a list says that its account is cleared or removed.
 func SaysRemoved(text string) bool {
 	isClause := func(clause string) bool { return isRemoval(tabular.Fold(clause)) }
-	return isClause(text) || slices.ContainsFunc(strings.FieldsFunc(text, startsReason), isClause) || tabular.Clears(text)
+	return isClause(text) || slices.ContainsFunc(strings.FieldsFunc(text, startsReason), isClause) ||
+		tabular.Clears(text)
 }
 
 // IsListStatus reports whether a value in a list is a status, such as "active" or "rejected".

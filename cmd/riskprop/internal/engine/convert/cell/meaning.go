@@ -48,9 +48,9 @@ func forms(words string) (all []string) {
 	return all
 }
 
-// appendKey appends the form in which text is looked up: its ASCII letters and digits in lower case,
-// with a question mark for each run of other characters. The key is thus cheap, and is the same in
-// most encodings, which an unused column may have.
+// appendKey appends the form in which text is looked up: its ASCII letters and digits in lower
+// case, with a question mark for each run of other characters. The key is thus cheap, and is the
+// same in most encodings, which an unused column may have.
 func appendKey(key []byte, text string) []byte {
 	for i, c := range []byte(text) {
 		if lower := c | ' '; IsDigit(c) || (lower >= 'a' && lower <= 'z') {

@@ -9,29 +9,30 @@ var vocabulary = []struct {
 	words           string
 }{
 	{Booked, Booked, `booked posted settled executed complete completed success successful succeeded gebucht
-		ausgeführt ausgefuehrt erfolgreich geboekt uitgevoerd geslaagd comptabilisé exécuté réussi completado ejecutado
-		contabilizado exitoso eseguito completato contabilizzato concluído efetuado zaksięgowana zrealizowana bokförd`},
+		ausgeführt ausgefuehrt erfolgreich geboekt uitgevoerd geslaagd comptabilisé exécuté réussi completado
+		ejecutado contabilizado exitoso eseguito completato contabilizzato concluído efetuado zaksięgowana
+		zrealizowana bokförd`},
 	// A flag with one of these names may be about a review or a load job.
-	{Booked, Approved, `ok done processed paid cleared captured disbursed finished book acsc accc abgeschlossen verwerkt voltooid
-		effectué terminé realizado liquidado genomförd`},
+	{Booked, Approved, `ok done processed paid cleared captured disbursed finished book acsc accc abgeschlossen
+		verwerkt voltooid effectué terminé realizado liquidado genomförd`},
 	{Approved, Approved, `approved accepted genehmigt goedgekeurd accepté aprobado approvato aprovado`},
 	{Unknown, Approved, `authorised authorized`},
 
-	{Pending, Pending, `pending pdng provisional unposted vorgemerkt ausstehend voorlopig in-behandeling in-afwachting
-		en-attente pendiente pendente in-attesa oczekująca väntande`},
-	{Failed, Failed, `failed fail failure error errored unsuccessful cancelled canceled cancel cancellation
-		canc void voided aborted abandoned timeout timed-out insufficient-funds stop-payment fehlgeschlagen fehler
-		abgebrochen mislukt fout geannuleerd échoué échec erreur annulé fallido cancelado anulado fallito
-		errore annullato falhou erro nieudana anulowana misslyckad`},
+	{Pending, Pending, `pending pdng provisional unposted vorgemerkt ausstehend voorlopig in-behandeling
+		in-afwachting en-attente pendiente pendente in-attesa oczekująca väntande`},
+	{Failed, Failed, `failed fail failure error errored unsuccessful cancelled canceled cancel cancellation canc
+		void voided aborted abandoned timeout timed-out insufficient-funds stop-payment fehlgeschlagen fehler
+		abgebrochen mislukt fout geannuleerd échoué échec erreur annulé fallido cancelado anulado fallito errore
+		annullato falhou erro nieudana anulowana misslyckad`},
 	{Failed, Unknown, `deleted`}, // a flag of this name marks a change feed
 	{Unknown, Failed, `err nsf`},
 	{Refused, Refused, `rejected reject rejection rjct declined decline denied deny denial refused refusal abgelehnt
 		abgewiesen ablehnungs geweigerd afgewezen afwijzing rejeté rejet refusé refus rechazado rechazo denegado
 		declinado rifiutato respinto rejeitado recusado odrzucona avvisad`},
 	{Refused, Doubtful, `blocked`},
-	{Reversed, Reversed, `reversed reversal rvsl reverted returned recalled refunded bounced chargeback charged-back storno
-		storniert stornierung rückbuchung rueckbuchung zurückgebucht rücklastschrift ruecklastschrift gestorneerd teruggeboekt
-		terugboeking extourne annulation retourné devuelto revertido stornato estornado`},
+	{Reversed, Reversed, `reversed reversal rvsl reverted returned recalled refunded bounced chargeback charged-back
+		storno storniert stornierung rückbuchung rueckbuchung zurückgebucht rücklastschrift ruecklastschrift
+		gestorneerd teruggeboekt terugboeking extourne annulation retourné devuelto revertido stornato estornado`},
 	{Doubtful, Doubtful, `on-hold expired suspended incomplete in-progress queued`},
 }
 
@@ -58,7 +59,8 @@ const (
 	// returnWords name a flag only with a reason or a code.
 	returnWords = `return|\w*rtrinf|rtr|refund|hold|retour|ru?e?ckgabe`
 
-	// otherWords name a person, an account or a procedure, whose status says nothing about the payment.
+	// otherWords name a person, an account or a procedure, whose status says nothing about the
+	// payment.
 	otherWords = `acc(oun)?t($|[^ri])|konto|rekening|compte|customer|client|kunde|klant|user|payer|payee|sender|` +
 		`receiver|recipient|benefic|debtor|creditor|originator|party|holder|owner|member|employ|marital|civil|famil|` +
 		`gender|resid|citizen|immigr|housing|educ|student|loyalty|vip|kyc|[ce]dd|^pep|^sar|login|email|phone|address|` +
@@ -67,8 +69,8 @@ const (
 	checkWords = `review|screen|sanction|fraud|compliance|risk|monitor|aml|verif|valid|decision|authentic|otp|3ds|cvv|` +
 		`cvc|avs|pru?e?f`
 	// thingWords name something that has a status of its own, but may also be the payment.
-	thingWords = `card|karte|kaart|carte|check|merchant|vendor|supplier|device|loan|mortgage|invoice|deliver|ship(p|ment)|fulfil|tax|legal|` +
-		`subscription|mandate|contract|document|refund`
+	thingWords = `card|karte|kaart|carte|check|merchant|vendor|supplier|device|loan|mortgage|invoice|deliver|` +
+		`ship(p|ment)|fulfil|tax|legal|subscription|mandate|contract|document|refund`
 
 	currencyWords = `currency|ccy|curr|wae?hrung|munt(soort)?|valuta|devise|waluta|moneda|moeda|divisa`
 )
@@ -87,12 +89,12 @@ const (
 const wordlikeCodes = `ALL TOP TRY CUP MAD PEN BOB GEL SOS MOP RUB BAM SDD SAR AMD PHP STD CHE ESP DEM SIT XXX`
 
 // removalWords say that an account is no longer a suspect, besides the verdicts of tabular.Clears.
-const removalWords = `cleared clearance-date removed removal delisted delisting deleted whitelisted whitelist allowlisted
-	allowlist false-positive exonerated dismissed discounted suppressed inactive deactivated revoked lifted released
-	expired withdrawn excluded legit legitimate benign not-fraud no-fraud entfernt gelöscht löschung löschdatum gestrichen
-	geklärt ausgeräumt entlastet inaktiv aufgehoben verwijderd afgevoerd vrijgegeven inactief retiré radié radiation
-	mainlevée supprimé inactif eliminado retirado inactivo`
+const removalWords = `cleared clearance-date removed removal delisted delisting deleted whitelisted whitelist
+	allowlisted allowlist false-positive exonerated dismissed discounted suppressed inactive deactivated revoked
+	lifted released expired withdrawn excluded legit legitimate benign not-fraud no-fraud entfernt gelöscht löschung
+	löschdatum gestrichen geklärt ausgeräumt entlastet inaktiv aufgehoben verwijderd afgevoerd vrijgegeven inactief
+	retiré radié radiation mainlevée supprimé inactif eliminado retirado inactivo`
 
 // listStatusWords are statuses of a listed account, besides the labels that tabular knows.
-const listStatusWords = `active escalated filed resolved archived draft frozen dormant low victim witness aktiv erledigt
-	opfer actief slachtoffer actif victime`
+const listStatusWords = `active escalated filed resolved archived draft frozen dormant low victim witness aktiv
+	erledigt opfer actief slachtoffer actif victime`

@@ -40,7 +40,8 @@ func (l *listSniffer) takeChoices(header, choices []string) (scoreColumn string)
 		switch {
 		case choice == "" || choice == "none":
 		case err != nil:
-			l.refuse("--score-column: %w; the header has %s", cmp.Or(tabular.CheckText(header...), err), ledger.QuoteAll(header))
+			err = cmp.Or(tabular.CheckText(header...), err)
+			l.refuse("--score-column: %w; the header has %s", err, ledger.QuoteAll(header))
 		case hasValues:
 			c := all[fields[0]]
 			at := slices.IndexFunc(l.choices, func(other RowChoice) bool { return other.Field == c.field })
@@ -67,7 +68,8 @@ func (l *listSniffer) remedy() string {
 			"or --score-column none to start all chosen rows at 1"
 	}
 	return "pass --score-column NAME if a column marks the suspects or has the scores, " +
-		"--score-column NAME=VALUE,... if some of its values do, or --score-column none if every listed account is a suspect"
+		"--score-column NAME=VALUE,... if some of its values do, " +
+		"or --score-column none if every listed account is a suspect"
 }
 
 // furtherColumn is a column of a list other than those of the accounts and banks.

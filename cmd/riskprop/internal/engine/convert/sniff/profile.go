@@ -148,7 +148,8 @@ func newSample(t *tables.Table) *sample {
 		names[strings.ToLower(name)]++
 	}
 	for i, name := range t.Header {
-		c := &profile{Column: cell.ColumnNamed(name), name: name, folded: tabular.Fold(name), values: make(map[string]int)}
+		c := &profile{name: name, folded: tabular.Fold(name), values: make(map[string]int)}
+		c.Column = cell.ColumnNamed(name)
 		if names[strings.ToLower(name)] > 1 || !IsMappable(name) {
 			c.name = fmt.Sprintf("column %d", i+1)
 		}

@@ -44,8 +44,9 @@ type ScoreListLayout struct {
 
 	Choices []RowChoice // the rows that count are those that all of these choose
 	Remedy  string      // the advice if it is unclear who is a suspect
-	// Undecided is the reason to refuse the list for its further columns, if any. It advises to take
-	// every account for a suspect, so it holds only if no row fails [ScoreListLayout.CheckRemoval].
+	// Undecided is the reason to refuse the list for its further columns, if any. It advises to
+	// take every account for a suspect, so it holds only if no row fails
+	// [ScoreListLayout.CheckRemoval].
 	Undecided error
 
 	further []furtherColumn
