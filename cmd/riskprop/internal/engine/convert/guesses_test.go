@@ -37,6 +37,7 @@ func TestDraftSkipsOnlyByPaymentStatus(t *testing.T) {
 	// These columns are ambiguous: they could hold a payment status or a review status.
 	for _, c := range [][2]string{
 		{"status", "Closed"}, {"status", "cleared / 5,6,8,escalated"}, {"item_status", "ok"},
+		{"outreach_status", "ok"}, {"partner_payment_status", "ok"},
 	} {
 		rows := lines(table(c[0], "Pending", c[1])) // the draft has no filter, so the pending row counts
 		prepare(t, suggestFor(t, rows).stdout, rows).

@@ -50,6 +50,7 @@ func column(text string) (name string, booked, unbooked []string) {
 // These columns need no line in the mapping, and the draft drops none of their rows.
 func TestHarmlessColumns(t *testing.T) {
 	for _, text := range []string{
+		"previous_transaction_status = Success|Failed",
 		"Channel = web|branch", "State = OK|TX", "Result = legit|fraud", "Outcome = TP|FP",
 		"Info = Rent|Returned goods|Paid", "Payment Info = Rent|Wages", "Estado = SP|RJ",
 		"Country/State = US|CA", "language = en|ko", "name = Chou, Wei|Held",

@@ -42,8 +42,9 @@ var (
 	namesStatus     = Matcher(`statu[st]|stat$|^(` + replyWords + `)$|(result|` + replyWords + `)(code|cd)$`)
 	abbreviates     = Matcher(`(?i)(^|[^aeiour])sts`) // needs the name's separators, or "costs" would match
 	namesState      = Matcher(`^(` + stateWords + `|` + replyWords + `)(code|cd)?$`)
-	namesBareStatus = Matcher(`^(statu[st]|sts|stat|info|current|processing|name|value|` + stateWords +
-		`|` + replyWords + `|` + detailWords + `)*$`)
+	namesOnlyStatus = Matcher(`^(\w*(stmt|rpt|ntfctn)ntry)?(` + paymentWords + `|` + stateWords + `|` + replyWords +
+		`|statu[st]|sts|stat|info|current|processing|name|value|de[lr]?|du|` + detailWords + `)+$`)
+	namesEarlier  = Matcher(earlierWords)
 	namesCurrency = Matcher(`(` + currencyWords + `)(code|cd|iso|id|no|num|number|numeric|name)*$`)
 	namesReason   = Matcher(reasonWords)
 	namesReturn   = Matcher(`^(` + reasonWords + `|` + flagWords + `|code)*(` + returnWords + `)` +
@@ -79,7 +80,7 @@ func ColumnNamed(name string) Column {
 		c.Flag = Doubtful
 	case c.Flag.IsBooked():
 		c.Topic = MaybeStatus
-	case namesOther(rest):
+	case namesOther(rest), namesEarlier(folded):
 		c.Topic = Other
 	case namesCheck(rest):
 		c.Topic = Check
@@ -98,7 +99,7 @@ func ColumnNamed(name string) Column {
 // it is the payment.
 func NamesOnlyStatus(name string) bool {
 	c := ColumnNamed(name)
-	return c.IsNamed() && namesBareStatus(subjectPrefix().ReplaceAllString(tabular.Fold(name), "")) && c.Flag == Unknown
+	return c.IsNamed() && namesOnlyStatus(tabular.Fold(name)) && c.Flag == Unknown
 }
 
 // NamesPayment reports whether a column name has a word for a payment.

@@ -45,7 +45,7 @@ const (
 // Patterns for column names, which tabular.Fold has normalized. An accented letter is optional,
 // since Fold drops it if it is not UTF-8.
 const (
-	paymentWords = `txn?|trx|trn|trans(ac[ct]i(on|e)|aktions?|fer)?|payment|pmt|wire|sepa|ach|booking|posting|` +
+	paymentWords = `txn?|trx|trn|trans(ac[ct]i(on|e)|aktions?|fer)?|payment|pmt|wire|sepa|^ach|booking|posting|` +
 		`(^|[^u])ntry|settlement|clearing|execution|operation|disbursement|` +
 		`buchungs?|zahlungs?|umsatz|boekings?|betaal|paiement`
 	// stateWords name a status only after one of paymentWords, since State may be a region.
@@ -65,6 +65,8 @@ const (
 		`receiver|recipient|benefic|debtor|creditor|originator|party|holder|owner|member|employ|marital|civil|famil|` +
 		`gender|resid|citizen|immigr|housing|educ|student|loyalty|vip|kyc|[ce]dd|^pep|^sar|login|email|phone|address|` +
 		`identity|alert|case|investig|audit|dispute|chargeback|recon|match|report|notif|sync|export|statut(e|ory)|dby$`
+	// earlierWords name another payment than that of the row.
+	earlierWords = `^(prev(ious)?|prior|last)(txn?|trans|payment)`
 	// checkWords name a check, which affects the payment only by refusing it.
 	checkWords = `review|screen|sanction|fraud|compliance|risk|monitor|aml|verif|valid|decision|authentic|otp|3ds|cvv|` +
 		`cvc|avs|pru?e?f`
