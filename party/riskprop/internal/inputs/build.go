@@ -202,9 +202,15 @@ func (b *Builder) carryOverAcceptance(month store.Month, dir string, old step.Re
 // samePayments reports whether the folder dir has the transactions file that month's folder had
 // when it was written with the record old.
 func (b *Builder) samePayments(month store.Month, dir string, old step.Record) bool {
-	hash := func(dir string) string { return store.HashFile(filepath.Join(dir, store.TransactionsFile)) }
-	if written := old.Written[store.TransactionsFile].Hash; written != "" {
-		return hash(dir) == written
+	const name = store.TransactionsFile
+	return store.HashFile(filepath.Join(dir, name)) == writtenHash(old, b.Folders.Dir(month), name)
+}
+
+// writtenHash returns the hash with which the file name in dir was written. If record has none, it
+// returns the file's present hash.
+func writtenHash(record step.Record, dir, name string) string {
+	if hash := record.Written[name].Hash; hash != "" {
+		return hash
 	}
-	return hash(dir) == hash(b.Folders.Dir(month))
+	return store.HashFile(filepath.Join(dir, name))
 }

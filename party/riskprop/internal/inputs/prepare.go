@@ -99,11 +99,7 @@ func (b *Builder) Reproduces(ctx context.Context, record step.Record) bool {
 	}
 	stored := b.Folders.Dir(b.Month)
 	same := func(name, storedName string) bool {
-		want := record.Written[storedName].Hash
-		if want == "" { // the file was not written, or the record has no hashes
-			want = store.HashFile(filepath.Join(stored, storedName))
-		}
-		return store.HashFile(filepath.Join(stage, b.Config.Name, name)) == want
+		return store.HashFile(filepath.Join(stage, b.Config.Name, name)) == writtenHash(record, stored, storedName)
 	}
 	sameAccounts := same(store.AccountsFile, store.AccountsFile) || same(store.AccountsFile, store.UnscaledFile)
 	if HasModelScores(stored) { // the model has replaced the prepared accounts, so compare their source

@@ -94,7 +94,7 @@ func (b *Builder) restoreFiles(ctx context.Context, month store.Month, s *scorer
 		// to describe the same payments.
 		if name == store.TotalsFile {
 			compared = store.TransactionsFile
-			want = cmp.Or(record.Written[compared].Hash, store.HashFile(filepath.Join(dir, compared)))
+			want = writtenHash(record, dir, compared)
 		}
 		if want != "" && store.HashFile(filepath.Join(fresh, compared)) == want {
 			file := copyOf(filepath.Join(fresh, name), name)
