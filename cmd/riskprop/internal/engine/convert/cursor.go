@@ -32,8 +32,7 @@ type cursor struct {
 	used   []int         // fields in which two rows must agree to be identical
 	blanks cellCache     // results of isMissingMark
 
-	isScoreList bool   // the table is [Job.Scores]
-	listRemedy  string // for such a table, the advice if a score is invalid
+	listRemedy string // the advice if a score of [Job.Scores] is invalid; empty for other tables
 
 	// network.watch sets these fields in order to inspect columns beyond the mapped ones.
 	shapes *sniff.Detector
@@ -74,7 +73,7 @@ func (c *cursor) next(add func()) bool {
 	case io.EOF:
 		return false
 	default:
-		if !c.isScoreList { // the mapping does not apply to it
+		if c.listRemedy == "" { // the mapping does not apply to [Job.Scores]
 			err = withRemedy(err)
 		}
 		c.problems.Add(err)

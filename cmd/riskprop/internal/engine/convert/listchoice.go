@@ -18,9 +18,10 @@ type rowChooser struct {
 // chooses reports whether row has one of the chosen values.
 func (c rowChooser) chooses(row []string) (chosen bool) {
 	text := row[c.Field]
+	folded := config.FoldValue(text)
 	for _, value := range c.Values {
 		pattern := config.FoldValue(strings.TrimSpace(value))
-		if matchesAny([]string{pattern}, config.FoldValue(text)) || (pattern == "" && tabular.IsPlaceholder(text)) {
+		if matchesAny([]string{pattern}, folded) || (pattern == "" && tabular.IsPlaceholder(text)) {
 			c.isMatched[value], chosen = true, true
 		}
 	}

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"fmt"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
@@ -43,9 +44,7 @@ func (n *network) doubtPayees(l *layout) {
 		all.named += sums.named
 		all.lost += sums.lost
 		all.lostRows.count += sums.lostRows.count
-		if all.lostRows.first == "" {
-			all.lostRows.first = sums.lostRows.first
-		}
+		all.lostRows.first = cmp.Or(all.lostRows.first, sums.lostRows.first)
 	}
 	if 9*all.lost > all.named {
 		n.doubtRows(config.LostPayees, "over a tenth of the money is in rows without a payee, which are dropped",

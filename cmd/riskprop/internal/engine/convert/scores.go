@@ -49,7 +49,7 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 		problems.Add(err)
 		return nil
 	}
-	r.row = &cursor{Table: table, layout: new(layout), blanks: make(cellCache), problems: problems, isScoreList: true}
+	r.row = &cursor{Table: table, layout: new(layout), blanks: make(cellCache), problems: problems}
 	if err := r.locate(job.ScoreColumns, job.Log); err != nil {
 		problems.Add(err)
 		return table.Close()
@@ -77,8 +77,8 @@ func (r *scoreReader) review(log Logger) {
 			c.review(r.list.File, problems, log)
 		}
 		if r.partlyChosen.count > 0 {
-			log.Warn("accounts that count although only some of their rows are chosen: %d, the first in %s; "+
-				"if a later row clears an account, delete its earlier ones", r.partlyChosen.count, r.partlyChosen.first)
+			log.Warn("some accounts count although only some of their rows are chosen, the first in %s; "+
+				"if a later row clears an account, delete its earlier ones", r.partlyChosen.first)
 		}
 		r.reviewColumn(log)
 		r.reviewIDs(log)
@@ -107,7 +107,7 @@ type scoreReader struct {
 
 	unknown      map[ledger.Endpoint]*givenScore // listed accounts that the finder does not have
 	unmatched    tally                           // counts the accounts in unknown
-	partlyChosen tally                           // counts accounts with chosen and other rows
+	partlyChosen tally                           // counts rows chosen unlike an earlier one
 	folderless   tally                           // counts listed accounts at banks that get no folder
 }
 

@@ -15,8 +15,14 @@ import (
 // Matcher returns a function that matches text against the regular expression pattern. An empty
 // pattern matches nothing. Compilation is deferred until first use to keep program start-up fast.
 func Matcher(pattern string) func(string) bool {
-	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
-	return func(text string) bool { return pattern != "" && compiled().MatchString(text) }
+	matches := lazyMatcher(func() string { return pattern })
+	return func(text string) bool { return pattern != "" && matches(text) }
+}
+
+// lazyMatcher is like [Matcher] for a pattern that takes time to build.
+func lazyMatcher(pattern func() string) func(string) bool {
+	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern()) })
+	return func(text string) bool { return compiled().MatchString(text) }
 }
 
 // IsCurrency reports whether text is a currency code or symbol.

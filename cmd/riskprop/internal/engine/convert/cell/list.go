@@ -8,11 +8,14 @@ import (
 )
 
 var (
-	isRemoval = Matcher(`^(account|alert|case|verdacht)?(` + anyOf(removalWords) + `)` +
-		`((on|by|after|from|am|op|le).*|\d.*)?$`)
-	namesRemoval = Matcher(`(` + anyOf(removalWords) + `)` +
-		`((on|by|from|am|op|le).*|accounts?|datum|` + flagWords + `|` + reasonWords + `|` + detailWords + `)?$`)
-	isListStatus = Matcher(`^(` + anyOf(listStatusWords) + `)$`)
+	isRemoval = lazyMatcher(func() string {
+		return `^(account|alert|case|verdacht)?(` + anyOf(removalWords) + `)((on|by|after|from|am|op|le).*|\d.*)?$`
+	})
+	namesRemoval = lazyMatcher(func() string {
+		return `(` + anyOf(removalWords) + `)` +
+			`((on|by|from|am|op|le).*|accounts?|datum|` + flagWords + `|` + reasonWords + `|` + detailWords + `)?$`
+	})
+	isListStatus = lazyMatcher(func() string { return `^(` + anyOf(listStatusWords) + `)$` })
 )
 
 // NamesRemoval reports whether the name of a list's column, such as delisted_on, says that an

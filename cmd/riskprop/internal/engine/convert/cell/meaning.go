@@ -116,7 +116,7 @@ func startsReason(r rune) bool {
 }
 
 var (
-	namesReversal = Matcher(reversalWords + "|" + wordsFor(Reversed))
+	namesReversal = lazyMatcher(func() string { return reversalWords + "|" + wordsFor(Reversed) })
 	namesRefund   = Matcher(refundWords)
 	namesOwn      = Matcher(ownPaymentWords)
 )
