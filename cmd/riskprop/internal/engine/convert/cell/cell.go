@@ -43,11 +43,20 @@ func appendLower(buffer []byte, text string) []byte {
 var (
 	hasCashWord = Matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
 		`^storting|esp[eè]ces`)
-	deniesCash = Matcher(`(?i)(non|\bnot?|niet|hors).?(cash|contant|esp)|cashier.{0,3}che|cash.?(app|back|pool)`)
+	deniesCash    = Matcher(`(?i)(non|\bnot?|niet|hors).?(cash|contant|esp)|cashier.{0,3}che|cash.?(app|back|pool)`)
+	isDepositWord = Matcher(`(?i)^((branch|counter|teller).?)?(deposit|einzahlung|versement|d[eé]p[oô]t)$`)
+
+	// IsWithdrawal reports whether the name of a transaction kind suggests that money is paid out.
+	IsWithdrawal = Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
 )
 
 // IsCash reports whether the name of a transaction kind suggests cash.
 func IsCash(kind string) bool { return hasCashWord(kind) && !deniesCash(kind) }
+
+// IsCashDeposit reports whether money of this kind that has no payer seems to be a cash deposit.
+func IsCashDeposit(kind string) bool {
+	return (IsCash(kind) || isDepositWord(kind)) && !IsWithdrawal(kind)
+}
 
 // Direction is the side of an account on which a row is booked.
 type Direction uint8

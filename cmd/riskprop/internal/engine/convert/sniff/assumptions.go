@@ -40,11 +40,19 @@ func (d *draft) warnOfCents(amount *profile) {
 	const few = 10
 	hasMark := func(text string) bool { return strings.ContainsAny(text, ".,") }
 	if amount != nil && amount.filled > few && !isMinorUnit(amount.folded) && len(amount.topValues(hasMark)) == 0 {
-		d.addf("# UNSURE: no amount has decimals; %s.", ifCents)
+		d.addf("# UNSURE: no amount has decimals; %s.", d.ifCents())
 	}
 }
 
-const ifCents = "if these are cents, name their currency and give it a rate of 0.01"
+// ifCents returns the advice for amounts in cents. All sources share the rates, so one in cents
+// needs a currency of its own.
+func (d *draft) ifCents() string {
+	if d.common != nil {
+		return "if these are cents, give this source currency: XXX instead of any currency column, " +
+			"and list XXX under rates at 0.01 times the rate of the real currency"
+	}
+	return "if these are cents, name their currency and give it a rate of 0.01"
+}
 
 // warnOfMissingBank adds a warning that explains how accounts with neither an IBAN nor a bank
 // column are assigned to banks.

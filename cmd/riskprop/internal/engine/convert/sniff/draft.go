@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
@@ -21,8 +23,9 @@ type draft struct {
 
 	common     *draft // collects top-level keys if this draft is an entry of "sources"; otherwise nil
 	currencies *profile
-	loneBank   *profile // bank column that is unmapped because the other side has none
-	oneSided   bool     // rows have no counterparty
+	loneBank   *profile           // bank column that is unmapped because the other side has none
+	isOutgoing func(row int) bool // reports whether money leaves the account in a row of the sample
+	oneSided   bool               // rows have no counterparty
 }
 
 func (d *draft) addf(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }
@@ -44,9 +47,27 @@ func (d *draft) column(key string, c choice) *profile {
 	return c.profile
 }
 
+// required is like column, but writes a placeholder if no column was chosen, or if nothing speaks
+// for the chosen one. The draft then cannot be used until the user has decided.
 func (d *draft) required(key string, c choice) *profile {
-	return d.column(key, cmp.Or(c, choice{&profile{name: config.FillIn + " " + key}, "no column was recognised"}))
+	c = cmp.Or(c, choice{&profile{name: config.FillIn + " " + key}, "no column was recognised"}).take()
+	isAlike := func(other *profile) bool {
+		return !other.taken && (other.mostly(cell.IsIBAN) || other.mostly(isNumber)) &&
+			other.mostly(cell.IsIBAN) == c.mostly(cell.IsIBAN)
+	}
+	if c.warning == unordered || (c.warning == byValuesAlone && slices.ContainsFunc(d.columns, isAlike)) {
+		c.key = key
+		d.add("  "+key+": "+config.FillIn+" "+key, "perhaps "+scalar(c.name)+", but "+c.warning)
+		return c.profile
+	}
+	return d.column(key, c)
 }
+
+// Warnings about a column that can keep it out of the draft.
+const (
+	byValuesAlone = "chosen by its values alone"
+	unordered     = "neither column's name says whose account it has"
+)
 
 // IsMappable reports whether text can be used as a value in a mapping.
 func IsMappable(text string) bool {

@@ -47,7 +47,7 @@ var (
 
 func purposeOf(pattern string) purpose {
 	switch name := sourceName(pattern); {
-	case isWithdrawal(name) && !isDeposit(name) && !strings.Contains(name, "in-out"),
+	case cell.IsWithdrawal(name) && !isDeposit(name) && !strings.Contains(name, "in-out"),
 		strings.Contains(name, "cash-advance"):
 		return forWithdrawals
 	case namesIncome(name):

@@ -83,7 +83,7 @@ var (
 	partyRole   = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords, "", notAnID, nil, false)
 
 	amountRole = newRole(amountWords, `^(amount|betrag|bedrag|montant)(eur)?$`,
-		`orig|ursprung|oorspr|fee|balance`, isNumber, true)
+		`orig|ursprung|oorspr|fee|balance|saldo|solde`, isNumber, true)
 	moneyRole  = newRole(amountWords+"|"+debitWords, "", `fee|balance|`+accountWords, isNumber, true)
 	debitRole  = newRole(debitWords, `amount|amt|betrag`, accountWords, isNumber, true)
 	creditRole = newRole(
@@ -194,7 +194,7 @@ func (s *sample) byName(r role) (best choice) {
 func (s *sample) byValues(test func(string) bool) choice {
 	for _, c := range s.columns {
 		if !c.taken && c.mostly(test) {
-			return choice{c, "chosen by its values alone"}
+			return choice{c, byValuesAlone}
 		}
 	}
 	return choice{}

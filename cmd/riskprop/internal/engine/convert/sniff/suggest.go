@@ -132,7 +132,7 @@ func (d *draft) transactions(own string) {
 	}
 	for _, c := range []*choice{&amount, &debit, &credit} {
 		if c.profile != nil && isMinorUnit(c.folded) {
-			c.warning = ifCents
+			c.warning = d.ifCents()
 		}
 	}
 	signed := len(amount.topValues(isNegative)) > 0
@@ -142,6 +142,7 @@ func (d *draft) transactions(own string) {
 		d.required("amount", amount)
 	}
 	d.column("credit", credit)
+	d.isOutgoing = outgoingRows(amount.profile, debit.profile, direction.profile, sides, statement)
 	d.column("direction", direction)
 	d.currencies = d.column("currency", d.currency(cmp.Or(amount, debit)))
 	timed := d.column("time", when) != nil &&
@@ -232,17 +233,26 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 		if own.profile != nil && other.profile == nil {
 			own.warning = "this may be the counterparty; every row needs both accounts"
 		}
-		return []*profile{d.required("account", own), d.party("counterparty", other),
+		other = d.party(other)
+		if own.profile != nil && other.profile != nil && !showsHolder(own.profile, other.profile) {
+			own.warning, other.warning = unordered, unordered
+		}
+		return []*profile{d.required("account", own), d.required("counterparty", other),
 			d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
 	}
-	side := func(key string, r role) *profile {
+	side := func(r role) choice {
 		c := d.find(r)
 		if c.profile == nil || d.isConstantLabel(c.profile) {
 			c = cmp.Or(d.anotherAccount(), c)
 		}
-		return d.party(key, c)
+		return d.party(c)
 	}
-	columns = []*profile{side("source", payerRole), side("destination", payeeRole)}
+	payer = side(payerRole)
+	payee = side(payeeRole)
+	if payer.profile != nil && payee.profile != nil && !showsOrder(payer.profile, payee.profile) {
+		payer.warning, payee.warning = unordered, unordered
+	}
+	columns = []*profile{d.required("source", payer), d.required("destination", payee)}
 	from := d.find(bankRole(payerWords)).take()
 	to := d.find(bankRole(payeeWords + "|^to|to(id|code)?$")) // for to_bank and bank_to
 	if from.profile != nil && to.profile != nil {
@@ -253,6 +263,18 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	}
 	d.own = d.holder(columns[0], columns[1], directed)
 	return columns, d.own != nil
+}
+
+// showsOrder reports whether the name of one of two columns says that it has that side.
+func showsOrder(payer, payee *profile) bool {
+	return namesPayer(payer.folded) || namesPayee(payee.folded) || endsInTo(payee.folded)
+}
+
+// showsHolder reports whether the names or values of two columns show that own has the statement's
+// account, and other the counterparty.
+func showsHolder(own, other *profile) bool {
+	isNamed := holderRole.fits(own.folded) && (holderRole.best(own.folded) || !holderRole.fits(other.folded))
+	return isNamed || counterpartyRole.fits(other.folded) || (len(own.values) == 1 && len(other.values) > 1)
 }
 
 // isConstantLabel reports whether c seems to name the origin of the whole table rather than an
@@ -271,8 +293,9 @@ func (d *draft) isConstantLabel(c *profile) bool {
 	return accounts == 2
 }
 
-// party maps a payer, payee or counterparty column, warning if its values look implausible.
-func (d *draft) party(key string, c choice) *profile {
+// party reserves a payer, payee or counterparty column, and adds a warning if its values look
+// implausible.
+func (d *draft) party(c choice) choice {
 	switch {
 	case c.profile == nil, d.rows == 0:
 	case !c.mostly(hasDigit):
@@ -280,7 +303,7 @@ func (d *draft) party(key string, c choice) *profile {
 	case len(c.values) == 1 && c.filled > 2 && !c.mostly(cell.IsIBAN):
 		c.warning = "it has only one value"
 	}
-	return d.required(key, c)
+	return c.take()
 }
 
 func (d *draft) anotherAccount() choice {
@@ -316,8 +339,8 @@ func (d *draft) decimal(amounts ...*profile) {
 
 var (
 	namesCurrency = cell.Matcher(`\p{Sc}|(?i:eur|usd|gbp|chf|local|base)|\([A-Z]{3}\)`)
+	endsInTo      = cell.Matcher(`(acc(ount|t)?|iban|id)to$`)
 	isMinorUnit   = cell.Matcher(`cent|minor|pence`)
-	isWithdrawal  = cell.Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
 )
 
 // filters drafts the "skip" and "reversals" keys. If a flag such as is_reversed marks the original

@@ -51,7 +51,35 @@ func (s *sample) namesOnlyHolder() bool {
 	return !slices.ContainsFunc(s.columns, func(c *profile) bool { return c != holder && c.mostly(isAccount) })
 }
 
-func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
+func paysOut(kind string) bool { return cell.IsWithdrawal(kind) || isPayout(kind) }
+
+// outgoingRows returns a function that reports whether money leaves the account in a row of the
+// sample. The columns other than sides may be nil.
+func outgoingRows(amount, debit, direction *profile, sides []*profile, statement bool) func(row int) bool {
+	return func(row int) bool {
+		switch {
+		case debit != nil:
+			return strings.ContainsAny(debit.cells[row], "123456789")
+		case direction != nil:
+			side, _ := cell.ParseDirection(strings.ToUpper(direction.cells[row]))
+			return side == cell.Debit
+		case statement:
+			return amount != nil && isNegative(amount.cells[row])
+		}
+		return sides[1].cells != nil && sides[1].cells[row] == ""
+	}
+}
+
+// onlyLeaves reports whether money leaves the account in every row of a kind whose name does not say
+// deposit.
+func (d *draft) onlyLeaves(kinds *profile, kind string) bool {
+	for row, text := range kinds.cells {
+		if text == kind && !d.isOutgoing(row) {
+			return false
+		}
+	}
+	return !isDeposit(kind)
+}
 
 // movements returns the column that distinguishes deposits from withdrawals in a table without
 // counterparties. Columns with only ordinary debit and credit indicators are ignored.
@@ -99,6 +127,8 @@ func (d *draft) cashOrCards(kinds *profile) {
 	out := kinds.topValues(func(text string) bool {
 		return paysOut(text) || (use == forSpending && cell.IsCash(text) && !isDeposit(text))
 	})
+	in, withdrawals := d.splitCash(kinds, in)
+	out = append(out, withdrawals...)
 	switch {
 	case len(in)+len(out) > 0 && use != forIncome:
 		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.topValues(anyText)))
@@ -171,30 +201,33 @@ func (d *draft) cash(kinds, first, second *profile, statement bool) {
 		customers = customersIn(kinds, first, second)
 	}
 	safe := slices.DeleteFunc(slices.Clone(candidates), func(kind string) bool {
-		if first.key == "account" || isWithdrawal(kind) {
+		if first.key == "account" || cell.IsWithdrawal(kind) {
 			return !keepsEdges(kinds, kind, first, second, customers)
 		}
 		return !keepsEdges(kinds, kind, second, first, customers)
 	})
-	if in, out := splitCash(safe); len(in) > 0 {
+	assumed := "every row without a payer counts as cash"
+	if statement {
+		assumed = "no row counts as a cash deposit"
+	}
+	switch in, out := d.splitCash(kinds, safe); {
+	case in != nil:
 		d.add(cashLine(in, out), "the kinds are "+ledger.QuoteAll(kinds.topValues(anyText)))
-	} else {
-		assumed := "every row without a payer counts as cash"
-		if statement {
-			assumed = "no row counts as cash"
-		}
+	case out != nil:
+		d.add(cashLine(nil, out), assumed+"; list the kinds that are cash deposits under in")
+	default:
 		d.add("# cash: {in: []}", assumed+"; list the kinds that are cash deposits")
 	}
 	if len(safe) < len(candidates) {
-		d.add("# "+cashLine(splitCash(candidates)),
+		d.add("# "+cashLine(d.splitCash(kinds, candidates)),
 			"use this instead only if all are cash: some rows name two accounts, and would lose one")
 	}
 }
 
-// splitCash divides cash transaction kinds into deposits and withdrawals.
-func splitCash(kinds []string) (in, out []string) {
-	for _, kind := range kinds {
-		if isWithdrawal(kind) {
+// splitCash divides the named kinds into deposits and withdrawals.
+func (d *draft) splitCash(kinds *profile, names []string) (in, out []string) {
+	for _, kind := range names {
+		if cell.IsWithdrawal(kind) || d.onlyLeaves(kinds, kind) {
 			out = append(out, kind)
 		} else {
 			in = append(in, kind)

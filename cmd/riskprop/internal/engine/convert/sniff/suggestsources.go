@@ -28,7 +28,8 @@ func (d *draft) sources(samples []*sample, own string) {
 		for _, name := range s.currencies.topValues(anyText) {
 			currencies.values[name] += s.currencies.values[name]
 		}
-		m, err := config.ParseMap("", []byte("version: 1\ntime: {period: month}\nsources:\n  - name: x\n"+s.indented()))
+		text := strings.Replace(s.indented(), "layout: "+config.FillIn, "layout: YYYY-MM-DD", 1) // any will do here
+		m, err := config.ParseMap("", []byte("version: 1\ntime: {period: month}\nsources:\n  - name: x\n"+text))
 		if err == nil {
 			s.parsed = &m.Sources[0].Map
 		}

@@ -62,8 +62,8 @@ func (d *draft) onePeriod(alternative string) {
 }
 
 // layoutsOf returns the date layouts that parse the largest number of distinct values in c. It
-// omits a layout that yields the same date range as an earlier one. days is the range that
-// layouts[0] yields.
+// omits a layout that yields the same date range as an earlier one, or spreads the dates over
+// years while another does not. days is the range that layouts[0] yields.
 func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 	most := 1
 	var results []cell.Span
@@ -77,12 +77,21 @@ func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 			layouts = nil
 			results = nil
 		}
-		if read == most && !slices.Contains(results, result) {
+		// Dots are not used with the month first, if the dates allow the other order.
+		isUnusual := layout == "MM.DD.YYYY" && layouts != nil
+		if read == most && !slices.Contains(results, result) && !isUnusual {
 			layouts, results = append(layouts, layout), append(results, result)
-			days = results[0]
 		}
 	}
-	return layouts, days
+	isBrief := func(s cell.Span) bool { return s.Last-s.First < 365 }
+	var likely []string
+	for i, layout := range layouts {
+		if isBrief(results[i]) || !slices.ContainsFunc(results, isBrief) {
+			likely = append(likely, layout)
+			days = cmp.Or(days, results[i])
+		}
+	}
+	return likely, days
 }
 
 // time drafts the "time" section for the date column c. timed says whether the rows have a time of
@@ -121,7 +130,7 @@ func (d *draft) time(c *profile, timed, pooled bool) {
 		top.onePeriod("a length such as 30d")
 		return
 	case len(layouts) > 1:
-		d.add("  layout: "+layouts[0], "the dates also fit "+strings.Join(layouts[1:], " and "))
+		d.add("  layout: "+config.FillIn, "the dates fit "+strings.Join(layouts, " and "))
 	case layouts[0] == "YYYY-MM-DD" && c.mostly(dates.IsDayAndName):
 		d.addf("  layout: DD-MMM-YYYY")
 	default:
