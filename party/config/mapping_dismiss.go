@@ -17,6 +17,13 @@ const (
 	CurrencyInName     = "currency-in-name"
 	MaskedIDs          = "masked-ids"
 	CutOff             = "cut-off"
+	UnreadSheets       = "unread-sheets"
+	MissingDays        = "missing-days"
+	SwappedDates       = "swapped-dates"
+	CashKinds          = "cash-kinds"
+	OwnCodes           = "own-codes"
+	PlaceholderIDs     = "placeholder-ids"
+	SplitIDs           = "split-ids"
 )
 
 // dismissed reads the optional "dismiss" field.
@@ -27,6 +34,7 @@ func (m *yamlMap) dismissed() []string {
 	names := []string{
 		LostPayees, OverlappingFiles, OverlappingSources, IdenticalRows,
 		CancelledVersions, OneDirection, CurrencyInName, MaskedIDs, CutOff,
+		UnreadSheets, MissingDays, SwappedDates, CashKinds, OwnCodes, PlaceholderIDs, SplitIDs,
 		"one-number-under-two-codes", "double-entry-books", "accounts-in-two-columns", "change-feeds", // table shapes
 	}
 	// Mappings of release 0.10.0 may have these names, which dismiss nothing.

@@ -19,7 +19,7 @@ import (
 // payments returns 100 CSV rows with distinct accounts. With too few accounts, no alarm is raised.
 func payments(month string, amount int) (rows string) {
 	for i := range 100 {
-		rows += fmt.Sprintf("%s-01,a%d,alice,b%d,bob,%d\n", month, i, i, amount)
+		rows += fmt.Sprintf("%s-%02d,a%d,alice,b%d,bob,%d\n", month, 1+i%28, i, i, amount)
 	}
 	return rows
 }
@@ -71,7 +71,7 @@ func TestPrepareInChildProcess(t *testing.T) {
 	}
 	progress = []int{35, 70, 100}
 	write("export/old.csv", "date,from,fb,to,tb,amount\n"+payments("2027-01", 5))
-	r = prepare("2027-01", "", payments("2027-01", 5)+"2027-01-02,a,alice,b,bob,5\n")
+	r = prepare("2027-01", "", payments("2027-01", 5)+"2027-01-29,a1,alice,b1,bob,5\n")
 	if r.Error != "" || len(r.Alarms) != 1 {
 		t.Errorf("a first month with a corrected file beside the old one: %+v", r)
 	}

@@ -88,8 +88,7 @@ func (r *accountReader) checkBank(k key) {
 	}
 }
 
-// checkID records a finding if id looks masked, like a dummy value, or like a number mangled by
-// formatting.
+// checkID records a finding if id looks masked, or like a number mangled by formatting.
 func (r *accountReader) checkID(id string) {
 	if cell.IsMasked(id) && !r.row.abortFork() {
 		r.findings.masked[strings.Clone(id)] = r.row.place() + " (" + ledger.Quote(id) + ")"
@@ -97,15 +96,7 @@ func (r *accountReader) checkID(id string) {
 	if cell.IsGroupedNumber(id) {
 		r.findings.groupedIDs.addValue(r.row, id)
 	}
-	_, fraction := cell.CutFraction(id)
-	repeated := strings.Trim(id, id[:1]) == ""
-	isFiller := repeated && len(id) >= 6 && strings.Contains("9Xx", id[:1])
-	isZero := repeated && id[0] == '0'
-	switch {
-	case isFiller, isZero, id == "-1":
-		if r.row.layout.preset == "" { // presets read simulated data, in which 0 is a real account
-			r.findings.placeholderIDs.addValue(r.row, id)
-		}
+	switch _, fraction := cell.CutFraction(id); {
 	case cell.AsWhole(id) != id:
 		r.findings.floatIDs.addValue(r.row, id)
 	case fraction != "" && !r.findings.subaccounts && !r.row.abortFork():

@@ -3,10 +3,8 @@ package convert
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
-	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )
 
@@ -93,18 +91,6 @@ func (t *accountTable) all(yield func(uint32, account) bool) {
 	for i, a := range t.list {
 		if a.id != "" && !yield(uint32(i), a) {
 			return
-		}
-	}
-}
-
-// findPadded counts the pairs of ids at one bank that differ only in leading zeros.
-func (t *accountTable) findPadded(padded *tally, banks *bankTable) {
-	for _, a := range t.all {
-		for id := a.id; strings.HasPrefix(id, "0"); {
-			id = id[1:]
-			if t.known.get(banks.respelled(a, id)) != 0 {
-				padded.addAt("the form " + ledger.Quote(a.id) + " and " + ledger.Quote(id))
-			}
 		}
 	}
 }

@@ -74,7 +74,7 @@ func TestIdentifierSpellings(t *testing.T) {
 		{name: "text marker", rows: "1,,'" + nlB + ",,1", want: "1,a," + nlB + ",b,1,0,"},
 		{name: "no IBAN at a peer", rows: nlA + ",,DIVERSE,b,1", want: nlA + ",a,DIVERSE,b,1,0,", warning: "DIVERSE"},
 		{name: "no IBAN outside", rows: nlA + ",,2,z,1", want: nlA + ",a,2,z,1,0,"},
-		{name: "dummy", rows: "00000000,,1,,2", want: "00000000,a,1,a,2,0,", warning: "t1.csv:2"},
+		{name: "dummy", rows: "00000000,,1,,2", want: "00000000,a,1,a,2,0,", doubts: "placeholder-ids"},
 		{name: "listed dummy", mapping: "missing: [00000000]", rows: "00000000,,1,,2", want: fromNobody},
 	})
 }

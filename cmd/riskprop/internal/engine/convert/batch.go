@@ -284,7 +284,6 @@ func (p *paymentParser) fork() *paymentParser {
 	f.amounts.row = row
 	f.times.row = row
 	f.times.clock = new(cell.NewClock(p.times.clock.Time))
-	f.hasher.joined = nil
 	return f
 }
 

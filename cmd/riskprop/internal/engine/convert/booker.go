@@ -1,8 +1,6 @@
 package convert
 
 import (
-	"strings"
-
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 )
 
@@ -49,8 +47,12 @@ func (b *booker) book(r *parsedRow) {
 	if b.row.isPositive(columns.Label, r.label) {
 		b.accounts.labelled[p.source], b.accounts.labelled[p.destination] = true, true
 	}
-	if b.journal.countRow(b.row, p, r.paidOut) {
-		b.recordIncluded(p)
+	included := b.journal.countRow(b.row, p, r.paidOut)
+	if included && b.needsScores && b.accounts.list[p.destination].line == 0 {
+		b.accounts.list[p.destination].line = uint32(b.row.Line)
+	}
+	if p.source == 0 && p.amount != 0 && !isReversal && window.covers(p.day) {
+		b.recordCash(p)
 	}
 	if !movesMoney {
 		b.journal.totals.addRow(outcomeUnused, p.amount)
@@ -78,19 +80,6 @@ func (b *booker) recordForMirrors(p *payment) {
 		b.mirrors.add(p, isOfStatement && !b.row.layout.oneSided())
 	case !isOfStatement && p.flags&(eitherWay|orSwapped) == 0 && b.kinds.list[p.kind].mayReverse:
 		b.mirrors.add(p, true)
-	}
-}
-
-// recordIncluded updates the diagnostics for the kind and payee of p, a payment that is included in
-// scoring.
-func (b *booker) recordIncluded(p payment) {
-	if a := &b.accounts.list[p.destination]; b.needsScores && a.line == 0 {
-		a.line = uint32(b.row.Line)
-	}
-	if k := &b.kinds.list[p.kind]; p.flags&notCash != 0 {
-		k.withoutPayer++
-	} else if p.source == 0 && !k.cashIn && !strings.EqualFold(k.name, "cash") {
-		k.takenAsCash++
 	}
 }
 

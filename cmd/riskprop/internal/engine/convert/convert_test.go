@@ -116,13 +116,13 @@ const transactions = "id_source,bank_source,id_destination,bank_destination,amou
 func TestIDs(t *testing.T) {
 	prepare(t, plainMap, header+
 		"007,a,\"x, \"\"y\"\"\",b,1.50,2026-10-01\n"+
-		"счёт 1,b, 00 ,a,2,2026-10-01\n"+
+		"счёт 1,b, 08 ,a,2,2026-10-01\n"+
 		"口座,b,=1+1,a,3,2026-10-01\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+
 		"007,a,\"x, \"\"y\"\"\",b,1.5,0,\n"+
-		"счёт 1,b,00,a,2,0,\n"+
+		"счёт 1,b,08,a,2,0,\n"+
 		"口座,b,'=1+1,a,3,0,\n")
-	wantFile(t, "a/accounts.csv", "id,risk_score\n007,0.000000\n00,0.000000\n'=1+1,0.000000\n")
+	wantFile(t, "a/accounts.csv", "id,risk_score\n007,0.000000\n08,0.000000\n'=1+1,0.000000\n")
 }
 
 // Payer-controlled text is escaped so that spreadsheets do not evaluate it as a formula. Reading
@@ -283,7 +283,7 @@ transactions: {source: from, destination: to, amount: amount}
 accounts: {id: id, score: score}
 `
 	prepare(t, text, "id;score\n1;0,25\n", "from;to;amount\n2;1;1\n").wantSuccess(t)
-	wantFile(t, "a/accounts.csv", "id,risk_score\n1,0.25\n")
+	wantFile(t, "a/accounts.csv", "id,risk_score\n1,0.25\n2,0\n")
 	prepare(t, text, "id;score\n1;0,25\n", "from;to;amount\n1;2;1\n").wantProblem(t,
 		`account "2" of bank "a" receives money on line 2 but is not in any accounts table`)
 	prepare(t, text, "id;score\n1;1\n", "from;to;amount\n1;2;1\n").wantProblem(t, "--scores")
@@ -348,7 +348,9 @@ func TestSpreadsheetIDs(t *testing.T) {
 transactions: {source: from, destination: to, amount: amount}
 accounts: {id: id}
 `
-	o := prepare(t, text, "from,to,amount\n0012,0034,5\n0034,56,5\n", "id\n12\n34\n56\n")
+	tables := []string{"from,to,amount\n0012,0034,5\n0034,56,5\n", "id\n12\n34\n56\n"}
+	prepare(t, text, tables...).wantDoubts(t, "split-ids", `"0012" and "12"`)
+	o := prepare(t, text+dismiss("split-ids"), tables...)
 	o.wantSuccess(t)
 	if want := `accounts with payments that are not in any accounts table: 2, the first "0012" at a; ` +
 		"check that both tables use the same id format (spreadsheets remove leading zeros)"; !strings.Contains(o.stderr, want) {
@@ -385,8 +387,8 @@ func TestDuplicateRowsAreKept(t *testing.T) {
 	o := prepare(t, plainMap, header+row+row+row+"1,a,2,b,10,2026-10-01\n1,a,2,b,20,2026-10-01\n")
 	o.wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"1,a,2,b,39,0,\n")
-	if !strings.Contains(o.stderr, "rows identical to an earlier row in every column: 2, the first in t1.csv:3;") {
-		t.Errorf("%s", o.stderr)
+	if !strings.Contains(o.stdout, "as an earlier one: 2, the first in t1.csv:3.") {
+		t.Errorf("%s", o.stdout)
 	}
 }
 

@@ -29,8 +29,8 @@ type cursor struct {
 	layout *layout
 	topics []cell.Column // interpretation of each field of a table of payments
 	status []int         // fields that are named as a status, or that the mapping filters by
-	used   []int         // fields in which two rows must agree to be identical
-	blanks cellCache     // results of isMissingMark
+
+	blanks cellCache // results of isMissingMark
 
 	listRemedy string // the advice if a score of [Job.Scores] is invalid; empty for other tables
 

@@ -2,9 +2,13 @@ package convert
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/config"
+	"riskprop/party/ledger"
 	"riskprop/party/store"
 )
 
@@ -71,8 +75,51 @@ func (n *network) findDoubts(banks []uint32) {
 	n.doubtRows(config.CurrencyInName, "amount columns are not converted, although their file or folder is named "+
 		"after another currency", f.unconverted,
 		"give each currency a source with the keys files and currency, and a rate under rates")
-	n.doubtRows(config.MaskedIDs, "ids of members' accounts are masked or garbled, so customers may be merged",
-		n.maskedIDs(banks), "export the full ids")
+	n.doubtIDs(banks)
+	if banks != nil { // otherwise earlier problems left the payments incomplete
+		n.doubtCash()
+		n.doubtMissingDays()
+		n.doubtOwnCodes()
+	}
+}
+
+// doubtMissingDays records a doubt if a week of the stated period has no payments, unless so few
+// payments could leave that gap by chance.
+func (n *network) doubtMissingDays() {
+	const week, chance = 7, 1e-12 // payments come in clusters, so the chance must be tiny
+	w := &n.journal.window
+	if w.Start.IsZero() || w.End.IsZero() {
+		return
+	}
+	gap := n.journal.longestGap(cell.Span{First: w.start, Last: w.end, Set: true}, week)
+	share := float64(gap.Last-gap.First+1) / float64(w.end-w.start+1)
+	if gap.Set && math.Pow(1-share, float64(n.journal.totals.outcomes[outcomeKept].rows)) < chance {
+		n.doubt(config.MissingDays, "a week or more of the period has no payments", fmt.Sprintf(
+			"%s to %s; export all payments %s", w.format(gap.First), w.format(gap.Last), n.describeWindow()))
+	}
+}
+
+// doubtOwnCodes records a doubt if payments are dropped that may belong to the exporting bank under
+// another code. If that bank has no code at all, the table is probably pooled, and only a warning
+// is given.
+func (n *network) doubtOwnCodes() {
+	if n.findings.strangers == nil || !n.banks.directory.isMember(n.banks.own) {
+		return
+	}
+	remedy := "map it under banks"
+	if n.month != "" {
+		remedy = "ask the operator to add it to the invitation's codes, so that all banks know it"
+	}
+	n.doubt(config.OwnCodes, "payments involve none of this bank's accounts, and are dropped", fmt.Sprintf(
+		"if one of %s means %s, %s", ledger.QuoteAll(n.findings.strangers), n.banks.own, remedy))
+}
+
+// doubtSheets records a doubt if t seems to continue on sheets that are not read.
+func (n *network) doubtSheets(t *tables.Table) {
+	if len(t.Continued) > 0 {
+		n.doubt(config.UnreadSheets, "a table seems to continue on another sheet, which is not read", fmt.Sprintf(
+			"%s in %s; save each sheet as a separate file with the header", ledger.QuoteAll(t.Continued), t.Name))
+	}
 }
 
 // doubtDuplicates records the doubts about payments that count twice, or were cancelled.
@@ -80,7 +127,7 @@ func (n *network) doubtDuplicates() {
 	d := n.duplicates
 	const mapID = "or map transactions.id if a payment has the same id wherever it is listed"
 	const overlap = "two files list the same payments, so they count twice"
-	repeated := d.repeats.withinFiles
+	withinFiles := true // the repeats across files have a finding of their own
 	switch {
 	case d.exportedTwice():
 		n.doubt(config.OverlappingFiles, overlap,
@@ -89,35 +136,16 @@ func (n *network) doubtDuplicates() {
 		n.doubt(config.OverlappingFiles, overlap,
 			"a whole day of "+d.overlaps.first+"; remove that day from one file, skip its rows in one source, "+mapID)
 	default:
-		repeated += d.repeats.acrossFiles
+		withinFiles = false
 	}
-	const few = 10 // a handful of equal payments is common in a small export
-	if n.dismisses(config.IdenticalRows) {
-		d.identical = tally{} // this silences the warning too
-	} else if rows := d.copies.rows; repeated > 0 && (2*repeated >= rows || (4*repeated >= rows && repeated >= few)) {
-		n.doubt(config.IdenticalRows, "a quarter or more of the rows are identical to an earlier row",
-			"the first in "+d.identical.first+"; remove the copies, "+mapID)
+	if place := d.repeats.firstCopy(withinFiles); place != "" {
+		n.doubt(config.IdenticalRows, "many payments, in all or on one day, equal an earlier one, and count again",
+			"the first in "+place+"; remove the copies, "+mapID)
 	}
 	n.doubtRows(config.OverlappingSources, "payments count twice, since two sources list them with the same id",
 		d.inTwoSources, "give both sources the same name")
 	n.doubtRows(config.CancelledVersions, "payments count although only or skip excludes another version of them",
 		d.partlyFiltered, "remove the remaining row if the excluded one cancels it")
-}
-
-// maskedIDs counts the masked ids of the members' accounts. A mask at another bank merges only
-// accounts that have no score.
-func (n *network) maskedIDs(banks []uint32) (masked tally) {
-	if len(n.findings.masked) == 0 {
-		return masked
-	}
-	for _, a := range n.accounts.all {
-		name := n.banks.names[a.bank]
-		isMember := name == n.banks.own || n.banks.directory.isMember(name) || slices.Contains(banks, a.bank)
-		if place := n.findings.masked[a.id]; place != "" && isMember {
-			masked.addAt(place)
-		}
-	}
-	return masked
 }
 
 // caveats returns one caveat for each kind of doubt, for the report of a month that runs anyway.

@@ -19,6 +19,7 @@ import (
 var doubtKinds = []string{
 	"lost-payees", "overlapping-files", "overlapping-sources",
 	"identical-rows", "cancelled-versions", "one-direction", "currency-in-name", "masked-ids", "cut-off",
+	"unread-sheets", "missing-days", "swapped-dates", "cash-kinds", "own-codes", "placeholder-ids", "split-ids",
 	"one-number-under-two-codes", "double-entry-books", "accounts-in-two-columns", "change-feeds",
 }
 
@@ -199,8 +200,8 @@ func TestEachDoubt(t *testing.T) {
 			settled: sources(source("core", "files: a, "), source("core", "files: b, ")),
 			files: files{"a": h + ",id / 1,2,5,1.10.26,T / 1,2,7,1.10.26,U",
 				"b": h + ",id / 1,2,5,1.10.26,T"}},
-		{kind: "identical-rows", mapping: plain, advice: "transactions.id", settled: withID, wrong: 10, right: 5,
-			files: files{"a": h + ",id / 1,2,5,1.10.26,T / 1,2,5,1.10.26,T"}},
+		{kind: "identical-rows", mapping: plain, advice: "transactions.id", settled: withID, wrong: 14, right: 7,
+			files: files{"a": h + ",id" + strings.Repeat(" / 1,2,5,1.10.26,T / 1,3,2,1.10.26,U", 2)}},
 		{kind: "cancelled-versions", mapping: withID + " / skip: {op: void}", advice: "remove the remaining row",
 			files:     files{"a": h + ",id,op / 1,2,5,1.10.26,T, / 1,2,7,1.10.26,U, / 1,2,7,1.10.26,U,void"},
 			corrected: files{"a": h + ",id,op / 1,2,5,1.10.26,T, / 1,2,7,1.10.26,U,void"}, wrong: 12, right: 5},
@@ -215,7 +216,7 @@ func TestEachDoubt(t *testing.T) {
 		{kind: "masked-ids", mapping: plain, advice: "full ids", wrong: 7, right: 12,
 			files:     files{"a": h + " / **37,**37,5,1.10.26 / 1,**37,7,1.10.26"},
 			corrected: files{"a": h + " / 1137,2237,5,1.10.26 / 1,2237,7,1.10.26"}},
-		{kind: "cut-off", mapping: plain, advice: "without a spreadsheet", wrong: 1<<16 - 1, right: 1 << 16,
+		{kind: "cut-off", mapping: bareMap, advice: "without a spreadsheet", wrong: 1<<16 - 1, right: 1 << 16,
 			files:     files{"a": h + ",n" + numbered(" / 1,2,1,1.10.26,%d", 1<<16-1)},
 			corrected: files{"a": h + ",n" + numbered(" / 1,2,1,1.10.26,%d", 1<<16)}},
 	} {
@@ -293,9 +294,12 @@ func TestCorrectExportsPass(t *testing.T) {
 	}
 }
 
-func TestTenIdenticalRowsAreAQuarter(t *testing.T) {
-	table := octoberHeader + strings.Repeat(" / 1,2,5,1.10.26", 11) + numbered(" / 1,3,1,%d.10.26", 29)
-	files{"a": table}.prepare(t, lines(octoberMap+"}")).wantDoubts(t, "identical-rows", "a:3")
+func TestTenRepeatsAreAQuarter(t *testing.T) {
+	table := octoberHeader + numbered(" / 1,B%d,5,1.10.26 / 1,B%[1]d,5,1.10.26", 10)
+	mapping := lines(octoberMap + "}")
+	files{"a": table + numbered(" / 1,3,%d,1.10.26", 20)}.prepare(t, mapping+dismiss("missing-days")).
+		wantDoubts(t, "identical-rows", "a:3")
+	files{"a": table + numbered(" / 1,3,%d,1.10.26", 21)}.prepare(t, mapping+dismiss("missing-days")).wantSum(t, 331)
 }
 
 // A reversal after the period is subtracted from a payment within it, so it must not count twice.
@@ -325,7 +329,7 @@ func TestAllDoubtsInOneRun(t *testing.T) {
 // A preset cannot be edited, so the advice must lead to a mapping that can.
 func TestDoubtWithPreset(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write(t, "t.csv", lines("step,type,amount,nameOrig,nameDest,isFraud"+strings.Repeat(" / 1,TRANSFER,5,1,2,0", 2)))
+	write(t, "t.csv", lines("step,type,amount,nameOrig,nameDest,isFraud"+strings.Repeat(" / 1,TRANSFER,5,1,2,0 / 1,TRANSFER,5,1,3,0", 2)))
 	runWith(t, Options{From: "paysim", Out: "out", Banks: 3, Files: []string{"t.csv"}}).
 		wantDoubts(t, "identical-rows", "--suggest")
 }

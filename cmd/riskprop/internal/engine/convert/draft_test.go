@@ -184,9 +184,7 @@ func TestPaddedIDsInPooledFile(t *testing.T) {
 	write(t, "map.yaml", lines("version: 1 / transactions: {source: from, destination: to, amount: amount}"))
 	write(t, "t.csv", lines("from,to,amount / 1,02,5 / 2,03,5 / 3,04,5 / 4,01,5"))
 	o := runWith(t, Options{Map: "map.yaml", Out: "out", Banks: 3, Files: []string{"t.csv"}})
-	if !strings.Contains(o.stderr, "leading zeros: 4,") {
-		t.Error(o.stderr, o.err)
-	}
+	o.wantDoubts(t, "split-ids", ": 4, the first")
 }
 
 // A date range that is drafted from a sample could exclude later rows.

@@ -9,11 +9,11 @@ import (
 	"riskprop/party/ledger"
 )
 
-// duplicates holds row hashes and daily checksums from all files, to detect data that was exported
+// duplicates holds hashes and daily checksums from all files, to detect data that was exported
 // twice.
 type duplicates struct {
 	versions versions           // rows with a transaction id
-	repeats  repeats            // rows without a transaction id
+	repeats  repeats            // payments, whatever their ids
 	origins  map[uint64]*origin // first file in which each daily checksum was seen
 	copies   copies
 
@@ -30,7 +30,7 @@ func newDuplicates() *duplicates {
 	}
 }
 
-// finish counts the identical rows and frees the row hashes. It is called after the last file.
+// finish counts the repeated payments and frees the hashes. It is called after the last file.
 func (d *duplicates) finish() {
 	d.versions = versions{}
 	d.identical = d.repeats.finish()
@@ -62,19 +62,17 @@ type versions struct {
 // place returns the location of v as "file:line".
 func (x *versions) place(v version) string { return x.lines.place(int(v.line)) }
 
-// identity is the hash used to detect duplicates of a row.
+// identity is the hash of a row's transaction id.
 type identity struct {
 	hash      uint64
 	shard     uint8
-	hasID     bool // hash covers the transaction id rather than the whole row
+	hasID     bool
 	isCorrupt bool // the id was rounded or replaced by a spreadsheet error
 }
 
 // rowHasher computes the identities of rows.
 type rowHasher struct {
 	idSeeds [2]maphash.Seed
-	rowSeed maphash.Seed
-	joined  []byte // a buffer for the cells of a row
 }
 
 // identify returns the identity of the current row.
@@ -88,15 +86,7 @@ func (h *rowHasher) identify(row *cursor) identity {
 			isCorrupt: cell.IsLostID(row.text(columns.ID)) || cell.IsLostID(part),
 		}
 	}
-	joined := h.joined[:0]
-	for _, field := range row.used {
-		joined = append(append(joined, row.Row[field]...), 0)
-	}
-	h.joined = joined
-	hash := maphash.Bytes(h.rowSeed, joined)
-	// Take the shard from the middle bits of the hash. The low bits are used for sampling and the
-	// high bits select a slot; see repeats.go.
-	return identity{hash: hash, shard: uint8(hash >> 24)}
+	return identity{}
 }
 
 // duplicateChecker checks one file's rows and daily checksums against those already seen.
@@ -104,6 +94,7 @@ type duplicateChecker struct {
 	row     *cursor
 	layouts layouts
 	seen    *duplicates
+	hasDays bool // the payments have days, not just periods
 	sums    daySums
 	days    [len(daySums{})]fileDay
 }

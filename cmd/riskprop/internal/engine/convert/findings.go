@@ -9,14 +9,16 @@ import (
 // findings counts rows and accounts that may have been misinterpreted. See [network.findDoubts]
 // and [notes.warnOfRows] for the resulting refusals and warnings.
 type findings struct {
-	placeholderIDs, floatIDs, paddedIDs, bankConflicts tally
-	withoutHolder, returns, undirected, unlistedD      tally
-	cashWithoutAccount, cashWithoutIBAN                tally
-	droppedPayers, droppedPayees                       tally // counterparties ignored in cash rows
-	unconverted                                        tally
-	movedToUTC, unreadZone, groupedIDs                 tally
-	twinIDs, mixedCaseIDs                              tally
-	similarBanks, roundedAway                          tally
+	floatIDs, bankConflicts                       tally
+	withoutHolder, returns, undirected, unlistedD tally
+	cashWithoutAccount, cashWithoutIBAN           tally
+	droppedPayers, droppedPayees                  tally // counterparties ignored in cash rows
+	unconverted                                   tally
+	movedToUTC, unreadZone, groupedIDs            tally
+	twinIDs                                       tally
+	similarBanks, roundedAway                     tally
+
+	strangers []string // non-members in payments that involve no account of the exporting bank
 
 	masked map[string]string // where each masked account id first occurs, for a message
 

@@ -56,22 +56,22 @@ func TestDraftTakesCashOnlyOnEvidence(t *testing.T) {
 	const payments = "payer,payee,amount,type / 1,2,5,wire / "
 	const statement = "account,counterparty,amount,type / 1,2,-5,wire / "
 	for table, want := range map[string]string{
-		payments + ",1,9,Cash / 3,4,8,Non-cash":                           "CASH",
-		payments + ",1,9,Non-cash / ,1,9,Cashier's check / ,1,9,Cash App": "",
-		payments + "3,4,8,Cash App / 5,6,8,ATM transfer":                  "",
-		payments + "3,4,8,Cash sweep / 3,5,8,Cash sweep":                  "",
-		payments + "3,4,8,Cash / 5,6,8,Cash":                              "",
-		payments + "1,4,8,Cash":                                           "",
-		payments + "3,4,8,CASH_OUT / 5,6,8,CASH_OUT":                      "",
-		payments + "T1,4,8,Cash deposit / T1,5,8,Cash deposit":            "CASH DEPOSIT",
-		payments + "T1,4,8,Cash deposit / T2,5,8,Cash deposit":            "CASH DEPOSIT",
-		payments + "1,4,8,Cash deposit / 2,5,8,Cash deposit":              "",
-		payments + "1,4,8,Cash" + numbered(" / ,4,%d,Cash", 4):            "CASH",
-		"account,amount,type / 1,9,Direct deposit / 1,9,Transfer in":      "",
-		payments + "4,4,8,Cash lodged / 5,5,8,Cash lodged":                "CASH LODGED",
-		payments + ",1,9,Cash / 1,T1,8,ATM withdrawal":                    "CASH,ATM WITHDRAWAL",
-		payments + ",1,9,Cash / 1,7,8,Cash payout":                        "CASH",
-		statement + "1,,9,Bareinzahlung / 1,3,8,Cash concentration":       "BAREINZAHLUNG",
+		payments + ",1,9,Cash / 3,4,8,Non-cash":                            "CASH",
+		statement + "1,,9,Non-cash / 1,,9,Cashier's check / 1,,9,Cash App": "",
+		payments + "3,4,8,Cash App / 5,6,8,ATM transfer":                   "",
+		payments + "3,4,8,Cash sweep / 3,5,8,Cash sweep":                   "",
+		payments + "3,4,8,Cash / 5,6,8,Cash":                               "",
+		payments + "1,4,8,Cash":                                            "",
+		payments + "3,4,8,CASH_OUT / 5,6,8,CASH_OUT":                       "",
+		payments + "T1,4,8,Cash deposit / T1,5,8,Cash deposit":             "CASH DEPOSIT",
+		payments + "T1,4,8,Cash deposit / T2,5,8,Cash deposit":             "CASH DEPOSIT",
+		payments + "1,4,8,Cash deposit / 2,5,8,Cash deposit":               "",
+		payments + "1,4,8,Cash" + numbered(" / ,4,%d,Cash", 4):             "CASH",
+		"account,amount,type / 1,9,Direct deposit / 1,9,Transfer in":       "",
+		payments + "4,4,8,Cash lodged / 5,5,8,Cash lodged":                 "CASH LODGED",
+		payments + ",1,9,Cash / 1,T1,8,ATM withdrawal":                     "CASH,ATM WITHDRAWAL",
+		payments + ",1,9,Cash / 1,7,8,Cash payout":                         "CASH",
+		statement + "1,,9,Bareinzahlung / 1,3,8,Cash concentration":        "BAREINZAHLUNG",
 	} {
 		m, _ := prepareDraft(t, table)
 		got := slices.AppendSeq(slices.Collect(maps.Keys(m.CashIn)), maps.Keys(m.CashOut))

@@ -168,13 +168,9 @@ func (j *journal) period() cell.Span {
 
 const daysPerYear = 366
 
-// longestGap returns the longest run of days without a payment. It returns the zero Span if no gap
-// exceeds a year or the input has no calendar dates.
-func (j *journal) longestGap() (gap cell.Span) {
-	all := j.counted
-	if j.window.Layout == "" || all.Last-all.First <= daysPerYear {
-		return gap
-	}
+// longestGap returns the longest run of days in all that have no payment, or the zero Span if none
+// has at least the given length.
+func (j *journal) longestGap(all cell.Span, least cell.Day) (gap cell.Span) {
 	used := make([]bool, all.Last-all.First+1)
 	for _, p := range j.payments {
 		if p.day >= all.First && p.day <= all.Last {
@@ -182,12 +178,13 @@ func (j *journal) longestGap() (gap cell.Span) {
 		}
 	}
 	start := all.First // first day of the current gap
-	for day := all.First; day <= all.Last; day++ {
-		if !used[day-all.First] {
+	for day := all.First; day <= all.Last+1; day++ {
+		if day <= all.Last && !used[day-all.First] {
 			continue
 		}
-		if day-start > max(daysPerYear, gap.Last-gap.First+1) {
+		if day-start >= least {
 			gap = cell.Span{First: start, Last: day - 1, Set: true}
+			least = day - start + 1
 		}
 		start = day + 1
 	}

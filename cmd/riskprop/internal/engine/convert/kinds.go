@@ -8,9 +8,9 @@ type kind struct {
 	name            string
 	mayReverse      bool // the name may mean a reversal
 	cashIn, cashOut bool
-	// These fields count rows that have no payer. withoutPayer counts the rows treated as income.
-	// takenAsCash counts the rows treated as cash because cash.in is unset.
-	withoutPayer, takenAsCash int
+	// These fields count the period's rows without a payer: those treated as income, those treated
+	// as cash, and the cash rows that are skipped since they have no payee either.
+	asIncome, asCash, withoutAccount int
 }
 
 // kindTable assigns indices to transaction kinds. Kind 0 is unnamed.

@@ -63,7 +63,7 @@ func TestKindsThatMayUndoPayments(t *testing.T) {
 func TestMirrorsOfPaymentsThatAreAddedUp(t *testing.T) {
 	table := octoberHeader + ",k" + numbered(" / 1,a%d,100,1.10.26,sct / 1,a%[1]d,250,1.10.26,sct", 1500) +
 		numbered(" / a%d,1,100,3.10.26,back", 3)
-	prepare(t, lines(octoberMap+", kind: k}"), lines(table)).
+	prepare(t, lines(octoberMap+", kind: k}")+dismiss("missing-days"), lines(table)).
 		wantDoubts(t, "payment-kind", `"back" (3 rows, 300.00, most`)
 }
 

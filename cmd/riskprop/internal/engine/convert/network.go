@@ -1,7 +1,9 @@
 package convert
 
 import (
+	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
@@ -85,14 +87,12 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 			"export them as text (in pandas: dtype=str)", n.findings.floatIDs.first)
 	}
 	n.markMirroredKinds()
-	n.accounts.findPadded(&n.findings.paddedIDs, n.banks)
 	if len(n.banks.standIn) > 0 {
 		moved := n.accounts.place(n.banks, n.journal.payments)
 		n.journal.renumber(moved)
 	}
 	n.mergeTwins(problems)
 	n.accounts.freeze()
-	n.findMixedCase()
 	n.journal.net(n.kinds.list, keepWithdrawals)
 	for _, p := range n.journal.payments {
 		switch a := &n.accounts.list[p.destination]; {
@@ -190,7 +190,7 @@ func (n *network) chooseBanks(count int, p *ledger.Problems) []uint32 {
 }
 
 // needsListedScores reports whether a customer list is the only source of scores. It must then list
-// each account that receives money, and the accounts that it omits are not written.
+// each account that receives money.
 func (n *network) needsListedScores() bool { return n.mapping.Accounts.Score != "" && n.scores == nil }
 
 // checkSpan adds a problem if the payments span too many periods, or implausibly many days.
@@ -215,10 +215,22 @@ func (n *network) checkSpan(p *ledger.Problems) {
 func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 	j := n.journal
 	before, unusedRows := len(j.payments), j.totals.outcomes[outcomeUnused].rows
+	dropped := make([]atomic.Bool, len(chosen)) // the bank has a dropped payment in the period
 	j.drop(outcomeUnused, func(p payment) bool {
-		return !chosen[n.accounts.bankAt[p.destination]] && (p.source == 0 || !chosen[n.accounts.bankAt[p.source]])
+		from, to := n.accounts.bankAt[cmp.Or(p.source, p.destination)], n.accounts.bankAt[p.destination]
+		isOthers := !chosen[from] && !chosen[to]
+		if isOthers && j.window.covers(p.day) {
+			dropped[from].Store(true)
+			dropped[to].Store(true)
+		}
+		return isOthers
 	})
 	if n.banks.own != "" {
+		for i, name := range n.banks.names {
+			if dropped[i].Load() && !n.banks.directory.isMember(name) {
+				n.findings.strangers = append(n.findings.strangers, name)
+			}
+		}
 		j.leftOut.OtherBanks = j.totals.outcomes[outcomeUnused].rows - unusedRows
 		if before > 0 && len(j.payments) == 0 {
 			p.Addf(
@@ -237,7 +249,9 @@ func (n *network) dropOthers(chosen []bool, p *ledger.Problems) {
 // the journal and reuses its memory.
 func (n *network) sumByPeriod(daily bool) *periodSums {
 	s := &periodSums{calendar: n.calendar(), daily: daily, payments: n.journal.payments}
-	s.gap = n.journal.longestGap()
+	if all := n.journal.counted; n.journal.window.Layout != "" && all.Last-all.First > daysPerYear {
+		s.gap = n.journal.longestGap(all, daysPerYear+1)
+	}
 	s.earlyGap = s.gap.Set && n.journal.fewerBefore(s.gap.First)
 	n.journal.payments = nil
 	s.separateAdjacent(n.accounts.bankAt, n.banks.standIn)

@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -133,10 +134,18 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 		header = append(header, "own_funds")
 	}
 	width := len(header)
-	if slices.ContainsFunc(f.accounts.list, func(a account) bool { return a.bank == bank && f.resemblesTotal(a) }) {
+	// Readers skip a row that has only numbers and a caption such as "Total".
+	if slices.ContainsFunc(f.accounts.list, func(a account) bool { return a.bank == bank && tabular.IsCaption(a.id) }) {
 		header = append(header, "row_type")
 	}
 	medians := f.medianRatios(bank)
+	payers := sync.OnceValue(func() []bool {
+		pays := make([]bool, len(f.accounts.list))
+		for _, p := range f.sums.payments {
+			pays[p.source] = pays[p.source] || p.destination != 0
+		}
+		return pays
+	})
 	return writeTable(to, header, len(f.accounts.list), nil, func(w *tabular.Writer, from, to int) {
 		for i, a := range f.accounts.list[from:to] {
 			if a.id == "" || a.bank != bank {
@@ -152,8 +161,10 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 					score = max(0, (f.cashRatio(a)-m)/(1-m))
 				}
 				l.score = strconv.FormatFloat(score, 'f', 6, 64)
+			case !known && !payers()[from+i]:
+				continue // the account has no payment in the period
 			case !known:
-				continue // the account receives no money, so it needs no score
+				l.score = "0" // without a row, its payments would vanish from its payees' income
 			}
 			if !f.scored.Load() && scoreValue(l.score) > 0 {
 				f.scored.Store(true)
@@ -163,17 +174,6 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 			w.Write(row[:len(header)]...)
 		}
 	})
-}
-
-// resemblesTotal reports whether a's row in accounts.csv needs a cell of text. Readers skip a row
-// that has only numbers and a caption such as "Total".
-//
-// The exception is an account that receives no money, in one bank's export without a list of
-// scores. A party accepts that folder, and monthly can recover a stored month only if the export
-// yields the same data again.
-func (f *folderWriter) resemblesTotal(a account) bool {
-	mayBeStored := f.banks.own != "" && f.scores == nil && a.cash+a.income == 0
-	return !mayBeStored && tabular.IsCaption(a.id)
 }
 
 // scoreValue returns the number that score represents.

@@ -20,7 +20,7 @@ type origin struct {
 
 // addToDay adds r's payment, which must be able to affect the sums, to the checksum of its day. The
 // checksum omits the kind, because two source systems may name one transaction type differently.
-// A row without a transaction id is also compared with the earlier ones.
+// The payment is also compared with the earlier ones.
 func (c *duplicateChecker) addToDay(r *parsedRow) {
 	p := r.payment
 	slot := 2 * uint(p.day)
@@ -32,8 +32,9 @@ func (c *duplicateChecker) addToDay(r *parsedRow) {
 		uint64(p.source)<<32 | uint64(p.destination), uint64(p.day)<<8 | uint64(p.flags), uint64(p.amount)})
 	c.sums[slot] += checksum
 	c.addToCopies(p, r.identity.hasID, slot, checksum)
-	if !r.identity.hasID {
-		c.seen.repeats.add(c.row, r.identity)
+	// Without days, only its id distinguishes a standing order from a copy.
+	if !r.identity.hasID || c.hasDays {
+		c.seen.repeats.add(c.row, p, checksum)
 	}
 }
 

@@ -133,9 +133,6 @@ func (p *paymentParser) paymentSides(pay *payment) (paidOut bool) {
 		p.row.text(columns.Source)+p.row.text(columns.SourceBank) != "" && !strings.EqualFold(k.name, "cash"):
 		pay.flags |= notCash
 	}
-	if (k.cashIn || k.cashOut) && pay.source == 0 && pay.destination == 0 {
-		p.findings.cashWithoutAccount.add(p.row)
-	}
 	return paidOut
 }
 

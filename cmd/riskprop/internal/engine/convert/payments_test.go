@@ -94,7 +94,7 @@ func TestKindsWithSpecialMeaning(t *testing.T) {
 	runExamples(t, mapping, "f,t,x,k", []example{
 		{name: "rejected", rows: "1,2,1,rejected", want: "1,a,2,a,1,0,rejected",
 			doubts: "payment-status", problem: "t1.csv:2"},
-		{name: "unlisted cash", rows: ",2,1,ATM", want: "(no payer),(outside),2,a,1,0,ATM", warning: "ATM"},
+		{name: "unlisted cash", rows: ",2,1,ATM", want: "(no payer),(outside),2,a,1,0,ATM", doubts: "cash-kinds"},
 		{name: "negative and swapped", rows: "1,2,5, / 2,1,-2,r", want: "1,a,2,a,3,0,"},
 		{name: "negative, paid both ways", rows: "1,2,5, / 2,1,1, / 2,1,-2,r", want: "1,a,2,a,5,0,", warning: "t1.csv:4"},
 	})
@@ -174,7 +174,7 @@ func TestWithoutPayer(t *testing.T) {
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount, kind: kind}", "from,to,amount,kind", []example{
 		{name: "cash is listed", mapping: "cash: {in: [cash]}", rows: rows,
 			want: ",,1,a,5,0,Cash / (no payer),(outside),1,a,7,0,loan"},
-		{name: "nothing is listed", rows: rows, want: ",,1,a,5,0,Cash / ,,1,a,7,0,loan", warning: `"loan"`},
+		{name: "nothing is listed", rows: rows, want: ",,1,a,5,0,Cash / ,,1,a,7,0,loan", doubts: "cash-kinds", problem: `"loan"`},
 	})
 }
 

@@ -37,6 +37,7 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 	} else {
 		err = n.readPayments(ctx, s, job.Serial)
 	}
+	n.doubtSheets(row.Table)
 	if row.FillsWorksheet() {
 		n.doubt(config.CutOff, "a table ends at the last row of an Excel worksheet, so rows are probably missing",
 			"export "+path+" again without a spreadsheet")
@@ -99,33 +100,32 @@ func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) err
 		row.problems.Add(err)
 		return nil
 	}
-	if row.Format == tables.Parquet {
-		n.duplicates.repeats.partial = true
-	}
 	n.journal.totals.startFile(row.layout.Name)
 	row.layout.used = true
 
 	p := &paymentParser{
 		row: row, layout: row.layout, kinds: n.kinds, findings: n.findings,
-		hasher:  rowHasher{idSeeds: n.duplicates.versions.seeds, rowSeed: n.duplicates.repeats.seed},
+		hasher:  rowHasher{idSeeds: n.duplicates.versions.seeds},
 		parties: n.newAccountReader(row),
 		amounts: n.newAmountReader(row),
 		times: timeReader{
-			row: row, findings: n.findings, clock: &row.layout.clock, fileDay: fileDay, dateForms: new([2]tally),
+			row: row, findings: n.findings, clock: &row.layout.clock, fileDay: fileDay, dateForms: new(dateForms),
 		},
 	}
 	b := &booker{
 		row: row, times: &p.times, journal: n.journal, accounts: n.accounts, kinds: n.kinds, findings: n.findings,
-		branches:    n.branches,
-		mirrors:     n.mirrors,
-		surveyed:    row.layout.survey(row),
-		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
+		branches: n.branches,
+		mirrors:  n.mirrors,
+		surveyed: row.layout.survey(row),
+		checker: duplicateChecker{
+			row: row, layouts: n.layouts, seen: n.duplicates, hasDays: n.journal.window.hasDays(),
+		},
 		hasKinds:    n.layouts.hasColumn(columns.Kind),
 		needsScores: n.needsListedScores(),
 	}
 	err = s.scanPayments(ctx, p, b, serial)
 	s.warnOfNotes()
-	p.times.warnOfMixedForms(s.log)
+	n.doubtDates(p.times.dateForms)
 	b.checker.compareDays()
 	return err
 }

@@ -1,11 +1,12 @@
 package convert
 
 import (
+	"cmp"
 	"hash/maphash"
-	"math"
 	"math/bits"
 	"slices"
 
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/party/parallel"
 )
 
@@ -15,46 +16,46 @@ const (
 	maxPending = 1 << 17
 )
 
-// repeats detects identical rows. Beyond maxHashes distinct rows it checks only a sample, which
-// still reveals a day or file exported twice. Rows are queued in shards that fit in a CPU cache and
-// are checked concurrently.
+// repeats detects payments with the same accounts, day, direction and amount. Beyond maxHashes
+// distinct payments it checks only a sample, which still reveals a day or file exported twice. Rows
+// are queued in shards that fit in a CPU cache and are checked concurrently.
 type repeats struct {
 	seed    maphash.Seed
 	shards  [256]repeatShard
 	pending int    // number of unchecked rows across all shards
 	mask    uint64 // a row is sampled if hash&mask == 0
-	partial bool   // some row hashes omit unused columns, which are not read from Parquet files
 	lines   lineCount
 
-	repeatCounts // set by finish
-}
-
-// repeatCounts estimates from the sample how many of all rows repeat an earlier one.
-type repeatCounts struct {
-	withinFiles, acrossFiles int // by whether the earlier row is in the same file
+	// These fields are set by finish.
+	acrossFiles int              // estimated number of rows that repeat a payment of an earlier file
+	distinct    map[cell.Day]int // number of distinct payments in the sample
+	recurring   []hashedRow      // the sample's payments that occur again
 }
 
 type repeatShard struct {
-	seen    []hashedRow
-	pending []hashedRow
-	count   int // number of repeated rows
-	first   int // line number of the first repeated row
-
-	repeatCounts
+	seen        []hashedRow
+	pending     []hashedRow
+	count       int // estimated number of repeated rows
+	acrossFiles int
 }
 
 type hashedRow struct {
-	hash uint64
-	line int // line number across all files
+	hash  uint64
+	line  int    // line number across all files
+	again int    // line number of the first repeat, or 0
+	pair  uint32 // hash of the payer and the payee
+	day   cell.Day
 }
 
-// add queues the current row for checking if it is in the sample.
-func (r *repeats) add(row *cursor, id identity) {
-	if id.hash&r.mask != 0 {
+// add queues p, the payment in the current row, for checking if its checksum is in the sample.
+func (r *repeats) add(row *cursor, p payment, checksum uint64) {
+	if checksum&r.mask != 0 {
 		return
 	}
-	s := &r.shards[id.shard]
-	s.pending = append(s.pending, hashedRow{id.hash, r.lines.of(row)})
+	// The low bits are used for sampling, and the high bits select a slot.
+	s := &r.shards[uint8(checksum>>24)]
+	pair := uint32(maphash.Comparable(r.seed, p.pair()))
+	s.pending = append(s.pending, hashedRow{hash: checksum, line: r.lines.of(row), pair: pair, day: p.day})
 	r.pending++
 	if r.pending == maxPending {
 		r.check()
@@ -99,15 +100,12 @@ func (s *repeatShard) check(mask uint64, lines *lineCount) {
 			*slot = uint32(len(seen))
 			continue
 		}
+		original := &seen[*slot-1]
+		original.again = cmp.Or(original.again, row.line)
 		weight := int(mask + 1) // the number of rows that a sampled row represents now
-		if seen[*slot-1].line <= lines.file(row.line).before {
+		s.count += weight
+		if lines.file(original.line) != lines.file(row.line) {
 			s.acrossFiles += weight
-		} else {
-			s.withinFiles += weight
-		}
-		s.count++
-		if s.count == 1 {
-			s.first = row.line
 		}
 	}
 	s.seen = seen
@@ -117,16 +115,59 @@ func (s *repeatShard) check(mask uint64, lines *lineCount) {
 // finish returns the tally of repeated rows and frees the shards.
 func (r *repeats) finish() (twice tally) {
 	r.check()
-	first := math.MaxInt
+	r.distinct = make(map[cell.Day]int)
 	for _, s := range r.shards {
 		twice.count += s.count
-		r.withinFiles += s.withinFiles
 		r.acrossFiles += s.acrossFiles
-		if s.count > 0 && s.first < first {
-			first = s.first
-			twice.first = r.lines.place(first)
+		for _, row := range s.seen {
+			r.distinct[row.day]++
+			if row.again != 0 {
+				r.recurring = append(r.recurring, row)
+			}
 		}
 	}
 	clear(r.shards[:])
+	if r.recurring == nil { // the sample may have shrunk since
+		return tally{}
+	}
+	slices.SortFunc(r.recurring, func(a, b hashedRow) int { return a.again - b.again })
+	twice.first = r.lines.place(r.recurring[0].again)
 	return twice
+}
+
+// firstCopy returns the place of the first repeat on a day, or in an export, that has too many
+// repeats to be real, or else "". If withinFiles is set, it ignores repeats of an earlier file.
+func (r *repeats) firstCopy(withinFiles bool) string {
+	all := slices.DeleteFunc(slices.Clone(r.recurring), func(row hashedRow) bool {
+		return withinFiles && r.lines.file(row.line) != r.lines.file(row.again)
+	})
+	byDay := make(map[cell.Day][]hashedRow)
+	for _, row := range all {
+		byDay[row.day] = append(byDay[row.day], row)
+	}
+	for _, row := range all {
+		if areCopies(byDay[row.day], r.distinct[row.day]) {
+			return r.lines.place(row.again)
+		}
+		delete(byDay, row.day)
+	}
+	distinct := 0
+	for _, count := range r.distinct {
+		distinct += count
+	}
+	if areCopies(all, distinct) {
+		return r.lines.place(all[0].again)
+	}
+	return ""
+}
+
+// areCopies reports whether too many of the distinct payments recur: a third, so that a quarter of
+// the rows are repeats, between ten pairs of accounts; or all, between two pairs. A few customers
+// may well repeat their payments, and that may be laundering.
+func areCopies(recurring []hashedRow, distinct int) bool {
+	pairs := make(map[uint32]bool)
+	for _, row := range recurring {
+		pairs[row.pair] = true
+	}
+	return (3*len(recurring) >= distinct && len(pairs) >= 10) || (len(recurring) == distinct && len(pairs) >= 2)
 }

@@ -59,6 +59,7 @@ func (n *network) readScores(ctx context.Context, job Job, banks []uint32, probl
 	err = s.scanList(ctx, r.add)
 	s.warnOfNotes()
 	r.review(job.Log)
+	n.doubtSheets(table)
 	return errors.Join(err, table.Close())
 }
 

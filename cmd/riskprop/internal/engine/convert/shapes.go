@@ -2,11 +2,9 @@ package convert
 
 import (
 	"fmt"
-	"slices"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
-	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/ledger/tabular"
 )
 
@@ -21,16 +19,10 @@ func (n *network) watch(row *cursor) {
 	row.shapes = n.layouts[row.layout.system].shapes.For(row.Header, row.Fields, func(text string) bool {
 		return text == "" || containsValue(missing, text) || tabular.IsPlaceholder(text)
 	})
-	known := slices.Concat(row.Fields, row.status, row.watchCodes(columns.Accounts...), row.shapes.Fields())
+	row.watchCodes(columns.Accounts...)
 	var all []int
 	for field := range row.Header {
 		all = append(all, field)
-		// Warehouses add columns, such as a load date, that would make duplicate rows look
-		// different.
-		isOfWarehouse := row.Format == tables.Parquet || field >= len(row.Reader.Header)
-		if !isOfWarehouse || slices.Contains(known, field) {
-			row.used = append(row.used, field)
-		}
 	}
 	row.Decode(all...)
 }

@@ -5,33 +5,10 @@ import (
 	"strings"
 	"sync"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
-
-// findMixedCase counts the pairs of ids that differ only in case but remain two accounts, such as
-// Sav-1 and SAV-1. They are not merged as twins are, since some ids are case-sensitive.
-func (n *network) findMixedCase() {
-	isMixed := func(a account) bool {
-		upper := strings.ToUpper(a.id)
-		return upper != a.id && upper != cell.CanonicalID(a.id)
-	}
-	if !slices.ContainsFunc(n.accounts.list, isMixed) {
-		return
-	}
-	first := newIndex() // first account with each upper-case id
-	for i, a := range n.accounts.all {
-		k := n.banks.respelled(a, strings.ToUpper(a.id))
-		other := first.get(k)
-		if other == 0 {
-			first.add(k, i)
-		} else if b := n.accounts.list[other]; cell.CanonicalID(a.id) != cell.CanonicalID(b.id) {
-			n.findings.mixedCaseIDs.addAt("the form " + ledger.Quote(b.id) + " and " + ledger.Quote(a.id))
-		}
-	}
-}
 
 // checkBankSpellings looks for banks whose names differ only in case, spacing or punctuation.
 // written lists the banks that get a folder. A party refuses a non-member whose name is another

@@ -48,6 +48,9 @@ func TestSuggestedMappingsWork(t *testing.T) {
 			o := suggestFor(t, table)
 			o.wantSuccess(t)
 			t.Log(o.stdout)
+			if name == "no header" {
+				o.stdout = acceptGuesses(o.stdout)
+			}
 			prepare(t, o.stdout+"  BBBBNL2A: b\n  ZZZZNL2A: c\n", table).wantSuccess(t)
 			wantFile(t, "a/transactions.csv", transactions+ids.Replace("@C,c,@A,a,7,0,\n@A,a,@B,b,1250.5,0,\n"))
 		})
@@ -68,7 +71,7 @@ func TestSuggestedLines(t *testing.T) {
 		`amount: amount_cents +# UNSURE`:                  "from,to,amount_cents / 1,2,300",
 		`(?s)delimiter: "~"\n.*amount: amount\n`:          "from~to~amount / 1~2~3,50",
 		`delimiter: "\\x01"\n`:                            "1\x012\x013.50",
-		`layout: .* UNSURE.* YY.MM.DD`:                    "from,to,amount,date / 1,2,3,26.10.01 / 1,2,3,26.10.28",
+		`layout: .* UNSURE.* YY.MM.DD`:                    "from,to,amount,date / 1,2,3,26.10.01",
 		`(?s)time: booked\n.*layout: unix\n`:              "from,to,amount,booked / 1,2,3,1790812800",
 		`account: Kontonummer +# UNSURE`:                  "Kontonummer;Betrag / " + deA + ";-5,00 / " + deB + ";7,00",
 		`(?s)time: BookgDt\n  time_of_day: Time\n.*zone:`: "ValDt,BookgDt,Time,from,to,Amt / 2026-10-01,2026-10-02,23:30,1,2,3",
@@ -99,7 +102,7 @@ func TestSuggestMarksWhatItDoesNotUnderstand(t *testing.T) {
 		sides + "Original Amount,Currency / 1,2,3,900,HUF / 1,2,3,3,EUR":               "currency",
 		"from,to,Amount (EUR),Currency / 1,2,3,HUF / 1,2,3,EUR":                        "currency",
 		"account,counterparty,Debit EUR,Credit EUR,Currency / 1,2,3,,HUF / 1,2,,3,EUR": "currency",
-		sides + "date / 1,2,3,26.10.01 / 1,2,3,26.10.28":                               "layout",
+		sides + "date / 1,2,3,26.10.01":                                                "layout",
 	} {
 		o := suggestFor(t, lines(table))
 		if !regexp.MustCompile(`(?m)^  ` + key + `: .*# UNSURE`).MatchString(o.stdout) {
@@ -195,7 +198,7 @@ func FuzzSuggest(f *testing.F) {
 		if o.err != nil {
 			return
 		}
-		_, err := config.ParseMap("m.yaml", []byte(o.stdout))
+		_, err := config.ParseMap("m.yaml", []byte(strings.ReplaceAll(o.stdout, "layout: FILL IN", "layout: DD.MM.YY")))
 		if err != nil || strings.ContainsFunc(o.stdout, func(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }) {
 			t.Errorf("%v\n%s", err, o.stdout)
 		}

@@ -190,7 +190,9 @@ func TestEvidenceInParquetAndPartitions(t *testing.T) {
 	prepare(t, bareMap, table(paid, row{F: "1", T: "2", X: 40, Outcome: "Failed"})).
 		wantDoubts(t, "payment-status", "stage")
 	// A warehouse's own columns do not hide that rows are identical.
-	prepare(t, bareMap, table(paid, row{F: "1", T: "2", X: 3, Outcome: "second"})).wantDoubts(t, "identical-rows", "")
+	other := row{F: "1", T: "3", X: 3}
+	prepare(t, bareMap, table(paid, other, other, row{F: "1", T: "2", X: 3, Outcome: "second"})).
+		wantDoubts(t, "identical-rows", "")
 
 	if err := os.MkdirAll("export/stage=failed", 0o700); err != nil {
 		t.Fatal(err)

@@ -62,7 +62,7 @@ func TestColumnsByPosition(t *testing.T) {
 	})
 	prepare(t, "version: 1\nheader: false\naccounts: {id: id, score: score}\n"+mapping,
 		lines(rows), "id,name,score\ny,Y,7 %\n").wantSuccess(t)
-	wantFile(t, "a/accounts.csv", "id,risk_score\ny,0.07\n")
+	wantFile(t, "a/accounts.csv", "id,risk_score\nx,0\ny,0.07\n")
 }
 
 func TestPresetsRefuseLookAlikes(t *testing.T) {

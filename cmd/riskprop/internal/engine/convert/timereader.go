@@ -7,6 +7,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/party/config"
 	"riskprop/party/ledger/tabular"
 )
 
@@ -16,7 +17,14 @@ type timeReader struct {
 	findings  *findings
 	clock     *cell.Clock // parses dates and times; each concurrent copy of the reader has its own
 	fileDay   cell.Day    // day used for all rows if the table has no time column
-	dateForms *[2]tally   // counts the file's dates: [0] in the mapping's layout, [1] in ISO form
+	dateForms *dateForms
+}
+
+// dateForms counts a file's dates if day and month are easily swapped in its layout, as in
+// DD/MM/YYYY.
+type dateForms struct {
+	text        tally // in the mapping's layout
+	early, late tally // date cells and ISO dates, up to the 12th and after it
 }
 
 func (r *timeReader) day() cell.Day {
@@ -26,12 +34,14 @@ func (r *timeReader) day() cell.Day {
 	c := r.clock
 	kind := r.row.Kind(r.row.Fields[columns.Time])
 	text := r.row.text(columns.Time)
-	if c.Swappable {
-		form := 0
-		if len(text) >= len(time.DateOnly) && text[4] == '-' && text[7] == '-' {
-			form = 1
-		}
-		r.dateForms[form].add(r.row)
+	switch isISO := len(text) >= len(time.DateOnly) && text[4] == '-' && text[7] == '-'; {
+	case !c.Swappable:
+	case !isISO:
+		r.dateForms.text.add(r.row)
+	case text[8:10] <= "12":
+		r.dateForms.early.add(r.row)
+	default:
+		r.dateForms.late.add(r.row)
 	}
 	d, column, err := r.read()
 	switch {
@@ -59,12 +69,12 @@ func (r *timeReader) read() (d cell.Day, column int, err error) {
 	return d, columns.TimeOfDay, err
 }
 
-// warnOfMixedForms warns if a file mixes ISO dates with dates whose day and month are easily
-// swapped, such as DD/MM/YYYY. This suggests that a spreadsheet rewrote some of them.
-func (r *timeReader) warnOfMixedForms(log Logger) {
-	if text, iso := r.dateForms[0], r.dateForms[1]; text.count > 0 && iso.count > 0 {
-		log.Warn("date cells or ISO dates (%s) are mixed with text dates (%s): a spreadsheet may have swapped day "+
-			"and month up to the 12th; export the file again without opening it in a spreadsheet",
-			iso.first, text.first)
+// doubtDates records a doubt if only dates up to the 12th have left the layout. A spreadsheet that
+// expects the other order converts just these, and swaps their day and month.
+func (n *network) doubtDates(f *dateForms) {
+	if f.text.count > 0 && f.early.count > 0 && f.late.count == 0 {
+		n.doubt(config.SwappedDates, "a spreadsheet seems to have swapped day and month up to the 12th", fmt.Sprintf(
+			"date cells or ISO dates (%s) are mixed with text dates (%s); export the file again without opening it "+
+				"in a spreadsheet", f.early.first, f.text.first))
 	}
 }

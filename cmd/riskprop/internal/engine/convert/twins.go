@@ -53,9 +53,5 @@ func (n *network) mergeTwins(problems *ledger.Problems) {
 // itself. Merging them here could change how payments are summed and netted, and monthly can
 // recover a stored month only if the export yields the same data again.
 func (n *network) mustMerge(i uint32) bool {
-	a := n.accounts.list[i]
-	_, listed := n.accounts.listed[i]
-	receives := a.line > 0
-	needsRow := n.banks.names[a.bank] == n.banks.own && (!n.needsListedScores() || listed || receives)
-	return n.banks.own == "" || needsRow
+	return n.banks.own == "" || n.banks.names[n.accounts.list[i].bank] == n.banks.own
 }

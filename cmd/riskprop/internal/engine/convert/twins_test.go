@@ -10,7 +10,7 @@ import (
 const scoredMap = plainMap + "accounts: {id: id, score: score}\n"
 
 func TestTwinsAreOneAccount(t *testing.T) {
-	o := prepare(t, plainMap, header+
+	o := prepare(t, plainMap+dismiss("split-ids"), header+
 		",,ac1,a,1000,2026-10-01\nAC1,a,ac2,a,5,2026-10-01\nac1,a,Ac1,a,6,2026-10-01\nac1,a,AC1,a,7,2026-10-01\n")
 	o.wantSuccess(t)
 	wantFile(t, "a/accounts.csv", "id,risk_score\nAC1,0.500000\nac2,0.000000\nAc1,0.000000\n")
@@ -46,41 +46,40 @@ func TestTwinsInCustomerList(t *testing.T) {
 	wantFile(t, "a/accounts.csv", "id,risk_score,own_funds\nAC1,0.497500,995\n")
 }
 
-// A party accepts twins at other banks, and a twin that only pays. Release 0.6.0 wrote these files,
-// and monthly needs the same data to recover the month.
-func TestTwinsOfStoredMonthsAreUnchanged(t *testing.T) {
+// A party accepts twins at other banks, and monthly needs the same data to recover a stored month.
+func TestTwinsAtOtherBanksAreUnchanged(t *testing.T) {
 	prepare(t, scoredMap, "id,score\nAC1,0.5\n", header+
 		"AC1,a,X1,b,9,2026-10-01\nac1,a,x1,b,-4,2026-10-01\nac1,a,x1,b,3,2026-10-02\nac1,a,AC1,a,2,2026-10-02\n").
 		wantSuccess(t)
 	wantFile(t, "a/accounts.csv", "id,risk_score\nAC1,0.5\n")
-	wantFile(t, "a/transactions.csv", transactions+"ac1,a,AC1,a,2,0,\nAC1,a,X1,b,9,0,\nac1,a,x1,b,3,0,\n")
+	wantFile(t, "a/transactions.csv", transactions+"AC1,a,X1,b,9,0,\nAC1,a,x1,b,3,0,\n")
 }
 
 // Ids in mixed case may be case-sensitive, so they stay two accounts, and a warning names the pair.
 func TestMixedCaseIDs(t *testing.T) {
 	for _, c := range []struct {
 		payee, payer, payerBank string
-		warned                  bool
+		refused                 bool
 	}{
 		{"Sav-1", "SAV-1", "a", true}, {"sav-1", "Sav-1", "a", true}, {"Sav-1", "sAv-1", "a", true},
 		{"müller", "MÜLLER", "a", true}, {"Sav-1", "SAV-1", "b", false}, {"Sav-1", "Sav-2", "a", false},
 	} {
 		o := prepare(t, plainMap, header+"x,b,"+c.payee+",a,5,2026-10-01\n"+c.payer+","+c.payerBank+",y,a,4,2026-10-01\n")
-		o.wantSuccess(t)
-		if warned := strings.Contains(o.stderr, `"`+c.payee+`" and "`+c.payer+`"`); warned != c.warned {
-			t.Errorf("%+v:\n%s", c, o.stderr)
+		if c.refused {
+			o.wantDoubts(t, "split-ids", `"`+c.payee+`" and "`+c.payer+`"`)
+			continue
 		}
+		o.wantSuccess(t)
 		if scores, err := os.ReadFile("out/a/accounts.csv"); err != nil || !strings.Contains(string(scores), c.payee) {
 			t.Errorf("%+v: %s, %v", c, scores, err)
 		}
 	}
 }
 
-// An account named like a total gets a cell of text, unless release 0.7.0 could have stored a month
-// without it.
+// An account named like a total gets a cell of text, so that readers do not skip it.
 func TestAccountNamedTotal(t *testing.T) {
 	prepare(t, plainMap, header+"x,a,Total,a,5,2026-10-01\n").wantSuccess(t)
 	wantFile(t, "a/accounts.csv", "id,risk_score,row_type\nx,0.000000,account\nTotal,0.000000,account\n")
 	prepare(t, plainMap, header+"Total,a,x,a,5,2026-10-01\n").wantSuccess(t)
-	wantFile(t, "a/accounts.csv", "id,risk_score\nTotal,0.000000\nx,0.000000\n")
+	wantFile(t, "a/accounts.csv", "id,risk_score,row_type\nTotal,0.000000,account\nx,0.000000,account\n")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 )
@@ -42,10 +43,14 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 			"set time.start so that all banks begin on the same day",
 			n.journal.window.format(n.journal.counted.First))
 	}
-	if n.journal.leftOut.OtherBanks > 0 {
+	if n.findings.strangers != nil && !n.banks.directory.isMember(n.banks.own) {
 		out.warn(
 			"the tables of %s have payments between other banks: if one of the names %s means %s, map it under banks",
-			n.banks.own, n.banks.otherNames(), n.banks.own)
+			n.banks.own, ledger.QuoteAll(n.findings.strangers), n.banks.own)
+	}
+	if twice := n.duplicates.identical; twice.count > 0 && !n.layouts.hasColumn(columns.ID) {
+		out.say("Payments with the same accounts, amount and day as an earlier one: %d, the first in %s. "+
+			"They are included.", twice.count, twice.first)
 	}
 	if count, first := n.accounts.unlisted(banks); count > 0 {
 		a := n.accounts.list[first]
@@ -65,20 +70,13 @@ func (n *network) review(banks []uint32, sums *periodSums) []Note {
 	return *out
 }
 
-// reportPayerless adds notes that say which kinds of rows without a payer were treated as income,
-// and which as cash.
+// reportPayerless adds a note that says which kinds of rows without a payer were treated as income.
 func (out *notes) reportPayerless(kinds *kindTable) {
-	var income, cash, unlisted []string
+	var income []string
 	rows := 0
 	for _, k := range kinds.list {
-		if k.withoutPayer > 0 {
-			income, rows = append(income, k.name), rows+k.withoutPayer
-			if cell.IsCash(k.name) && !k.cashOut {
-				unlisted = append(unlisted, k.name)
-			}
-		}
-		if k.takenAsCash > 0 && k.name != "" {
-			cash = append(cash, k.name)
+		if k.asIncome > 0 {
+			income, rows = append(income, k.name), rows+k.asIncome
 		}
 	}
 	if rows > 0 {
@@ -86,14 +84,6 @@ func (out *notes) reportPayerless(kinds *kindTable) {
 			"Rows without a payer that are not under cash.in: %d, of the kinds %s. "+
 				"They count as income with a score of 0.",
 			rows, ledger.QuoteAll(income))
-	}
-	if unlisted != nil {
-		out.warn("the kinds %s look like cash but do not raise any score: list deposits under cash.in",
-			ledger.QuoteAll(unlisted))
-	}
-	if cash != nil {
-		out.warn("all money without a payer counts as cash, including the kinds %s: list the cash kinds under cash.in",
-			ledger.QuoteAll(cash))
 	}
 }
 
@@ -175,18 +165,10 @@ func (out *notes) warnOfPeriods(n *network, sums *periodSums) {
 // warnOfRows warns of the rows that may have been misread, and says how to correct the mapping or
 // the export.
 func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
-	twice := "rows identical to an earlier row in every column"
-	if d.repeats.partial {
-		twice += " that is mapped"
-	}
-	if d.repeats.mask > 0 {
-		twice += ", in a sample"
-	}
 	for _, w := range []struct {
 		tally
 		what, remedy string
 	}{
-		{d.identical, twice, "they are included, so check that nothing was exported twice"},
 		{d.withoutID, "rows without a transaction id", "duplicates among them are not removed"},
 		{f.withoutHolder, "rows in which neither payer nor payee is the statement's account",
 			"that account replaces the payer of a debit and the payee of a credit, so check transactions.account"},
@@ -203,20 +185,14 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 				"export them with the original payer and a negative amount"},
 		{f.bankConflicts, "accounts whose IBAN and bank column name different banks",
 			"the bank column is used, so add its code under banks if both are the same bank"},
-		{f.placeholderIDs, "account ids that look like placeholders",
-			"if they are not real accounts, list them under missing"},
 		{f.floatIDs, "account ids that look like floating-point numbers",
 			"they are used as written, so export ids as text"},
 		{f.groupedIDs, "account ids that seem to have thousands separators",
 			"the same number without them is another account, so export ids as text unless all banks write them so"},
 		{f.twinIDs, "pairs of ids that differ only in case",
 			"they count as one account, so export other ids if they are two"},
-		{f.mixedCaseIDs, "pairs of ids in mixed case that differ only in case",
-			"they count as two accounts, so export all ids in one case if they are the same"},
 		{f.similarBanks, "pairs of banks whose names differ only in case or punctuation",
 			"they count as two banks, so give them one name under banks if they are the same"},
-		{f.paddedIDs, "pairs of ids that differ only in leading zeros",
-			"they count as two accounts, so export all ids in one format if they are the same"},
 		{f.cashWithoutAccount, "cash rows that have no account on the usual side",
 			"they are skipped, so list their kind under both cash.in and cash.out, or set cash.account"},
 		{f.unlistedD, "rows with the direction D, which the mapping does not list",

@@ -53,6 +53,8 @@ type Table struct {
 	Format Format
 	Sheet  string // name of the worksheet being read (xlsx only)
 
+	Continued []string // unread worksheets on which the table seems to continue
+
 	partition  []string       // the values of the partition columns
 	currencies map[int]string // currency displayed by each numeric xlsx cell of the current row, by field
 	decoded    []int          // extra fields requested by Decode

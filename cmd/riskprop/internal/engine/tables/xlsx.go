@@ -10,6 +10,7 @@ import (
 	"io"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/xuri/excelize/v2"
@@ -61,6 +62,7 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 	}
 	t.currencies = make(map[int]string)
 	var all, filled, fitting []string
+	firstRows := make(map[string][]string)
 	for _, s := range b.sheets {
 		all = append(all, s.name)
 		named := strings.EqualFold(o.Sheet, s.name)
@@ -76,6 +78,9 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 		}
 		if errors.Is(err, tabular.ErrEmpty) {
 			continue
+		}
+		if err == nil {
+			firstRows[s.name] = w.reader.Header
 		}
 		fits := err == nil && o.IsHeader != nil && o.IsHeader(w.reader.Header)
 		// A sheet with only one or two columns and no recognized header is assumed to hold a cover
@@ -102,6 +107,9 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 	}
 	switch {
 	case len(fitting) == 1, len(filled) == 1:
+		t.Continued = slices.DeleteFunc(all, func(sheet string) bool {
+			return sheet == t.Sheet || !t.mayContinueOn(sheet, firstRows[sheet])
+		})
 		return nil
 	case len(filled) > 1:
 		return fmt.Errorf("%s: the sheets %.31q have data, but only one can be read: "+
@@ -111,6 +119,31 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 		return fmt.Errorf("%s: no sheet %.31q with data: choose one of %.31q", name, o.Sheet, all[:min(20, len(all))])
 	}
 	return fmt.Errorf("%s: %w", name, tabular.ErrEmpty)
+}
+
+// mayContinueOn reports whether another sheet, which begins with row, seems to continue the table.
+// Either row resembles one of the table's first rows, with digits in the same cells, or it is the
+// same header on a sheet such as "Payments (2)". Under another name, the user has chosen between
+// two tables.
+func (t *Table) mayContinueOn(sheet string, row []string) bool {
+	if !tabular.LooksLikeData(row) {
+		return strings.HasPrefix(sheet, t.Sheet) && slices.EqualFunc(row, t.Reader.Header, strings.EqualFold)
+	}
+	const digits, sample = "0123456789", 20
+	return slices.ContainsFunc(t.Reader.Peek(sample), func(own []string) bool {
+		alike := 0
+		for i := range min(len(own), len(row)) {
+			agree := strings.ContainsAny(own[i], digits) == strings.ContainsAny(row[i], digits)
+			if agree && own[i] != "" && row[i] != "" {
+				alike++
+			}
+		}
+		return 2*alike > max(countFilled(own), countFilled(row))
+	})
+}
+
+func countFilled(row []string) int {
+	return len(slices.DeleteFunc(slices.Clone(row), func(cell string) bool { return cell == "" }))
 }
 
 const sheetsRemedy = "if the table continues on another sheet, save each sheet as a separate file with the header"

@@ -58,6 +58,13 @@ func IsMasked(id string) bool {
 	return has("\ufffd") || (mayBeMasked && strings.ContainsAny(id, "0123456789") && hasMask(id))
 }
 
+// IsFiller reports whether id is of the sort that systems write for an unknown account: zeros, -1,
+// or a run of nines or of X.
+func IsFiller(id string) bool {
+	consistsOf := func(characters string) bool { return strings.Trim(id, characters+" -./") == "" }
+	return consistsOf("0") || id == "-1" || (len(id) >= 6 && (consistsOf("9") || consistsOf("Xx")))
+}
+
 // NormalAccountID normalizes an account id for comparison.
 func NormalAccountID(id string) string {
 	// Spreadsheets mark a cell as text with a leading apostrophe.
