@@ -1,11 +1,14 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"golang.org/x/text/encoding/unicode"
 
 	"riskprop/party/store"
 )
@@ -25,40 +28,42 @@ func preparedFolder(t *testing.T, transactions string) string {
 	return dir
 }
 
-func TestTruncatedFolder(t *testing.T) {
-	// Every cut that loses money is detected, unless it leaves the ledger without a column.
-	header := strings.Index(wholeTransactions, ",kind")
-	for size := range strings.Index(wholeTransactions, ",wire") {
-		if size > 0 && size < header {
-			continue
-		}
+// Releases up to 0.10.0 recorded only the size of the transactions.
+func TestFolderWithoutHashes(t *testing.T) {
+	for size := range len(wholeTransactions) + 1 {
 		dir := preparedFolder(t, wholeTransactions[:size])
-		if err := CheckComplete(dir); err == nil || len(FolderWarnings(dir)) != 1 {
+		isWhole := size >= len(wholeTransactions)-1
+		if err := CheckComplete(dir); (err == nil) != isWhole || (FolderWarnings(dir) == nil) != isWhole {
 			t.Errorf("%q: %v, warnings %q", wholeTransactions[:size], err, FolderWarnings(dir))
 		}
-		if err := os.Remove(filepath.Join(dir, store.TotalsFile)); err != nil {
-			t.Fatal(err)
-		}
-		if err := CheckComplete(dir); err != nil {
-			t.Errorf("without totals: %v", err)
+		if err := errors.Join(store.Seal(dir), CheckComplete(dir)); err != nil {
+			t.Errorf("once adopted: %v", err)
 		}
 	}
 }
 
-func TestCompleteFolder(t *testing.T) {
-	for name, text := range map[string]string{
-		"unchanged":        wholeTransactions,
-		"CRLF and BOM":     "\ufeff" + strings.ReplaceAll(wholeTransactions, "\n", "\r\n"),
-		"no final newline": strings.TrimSpace(wholeTransactions),
-		"semicolons":       strings.NewReplacer(",", ";", ".", ",").Replace(wholeTransactions) + "\n",
-		"other order":      "amount,id_destination,id_source\n400.5,2,1\n500,,1\n600.25,1,\n",
-		"rounded":          strings.Replace(wholeTransactions, "400.5", "400.4999", 1),
-		"another row":      wholeTransactions + "1,alice,2,bob,7,wire\n",
-		"invalid row":      strings.Replace(wholeTransactions, "600.25", "x", 1), // the ledger names the line
+func TestSealedFolder(t *testing.T) {
+	crlf := strings.ReplaceAll(wholeTransactions, "\n", "\r\n")
+	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(crlf) // the text is valid
+	for text, isSame := range map[string]bool{
+		wholeTransactions: true,
+		"\ufeff" + crlf:   true,
+		utf16:             true,
+		strings.ReplaceAll(wholeTransactions, "\n", "\r"):       true,
+		strings.TrimSpace(wholeTransactions):                    true,
+		strings.TrimSpace(crlf):                                 true,
+		strings.Replace(wholeTransactions, "400.5", "400.6", 1): false,
+		wholeTransactions + "1,alice,2,bob,400.5,wire\n":        false,
+		wholeTransactions[:len(wholeTransactions)-2]:            false,
+		"": false,
 	} {
-		dir := preparedFolder(t, text)
-		if err := CheckComplete(dir); err != nil || FolderWarnings(dir) != nil {
-			t.Errorf("%s: %v, warnings %q", name, err, FolderWarnings(dir))
+		dir := preparedFolder(t, wholeTransactions)
+		err := errors.Join(store.Seal(dir), os.WriteFile(filepath.Join(dir, store.TransactionsFile), []byte(text), 0o600))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := CheckComplete(dir); (err == nil) != isSame {
+			t.Errorf("%q: %v", text, err)
 		}
 	}
 }

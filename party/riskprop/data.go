@@ -28,7 +28,7 @@ type Data interface {
 // labels.csv.
 type Dir string
 
-// Read implements [Data]. It refuses a truncated folder.
+// Read implements [Data]. It refuses a prepared folder that has been changed.
 func (d Dir) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
 	if err := config.CheckComplete(string(d)); err != nil {
 		return nil, err

@@ -12,8 +12,10 @@ import (
 	"riskprop/party/internal/step"
 )
 
-// CheckData returns an error if any of the named files in the data folder dir is missing or shorter
-// than "riskprop monthly" wrote it. It accepts a folder that has no valid record.
+// CheckData returns an error if any of the named files in the data folder dir is missing or differs
+// from what "riskprop monthly" wrote. It accepts a folder that has no valid record. Releases up to
+// 0.10.0 used edited files, which their sessions and later months need as they are, so it only
+// checks that the files of their months are not shorter.
 func CheckData(dir string, names ...string) error {
 	record, _ := ReadRecord(dir) // "riskprop monthly" reports a corrupt record
 	if !record.Exists() {
@@ -35,32 +37,27 @@ func CheckData(dir string, names ...string) error {
 		if name == TotalsFile {
 			return !lostTotals
 		}
+		if record.Checks > 0 && record.Written != nil {
+			return !hasChanged(filepath.Join(dir, name), written[name].Hash)
+		}
 		return !isShorter(filepath.Join(dir, name), written[name].Size)
 	})
 	if len(damaged) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s has missing or truncated files (%s)", dir, strings.Join(damaged, ", "))
+	return fmt.Errorf("%s has missing, truncated or edited files (%s)", dir, strings.Join(damaged, ", "))
 }
 
-// EditedData returns the paths of the files in the data folder dir that were edited without being
-// shortened. To stay fast, it goes by size, and reads only an accounts file that is newer than the
-// record.
-func EditedData(dir string) (paths []string) {
-	record, _ := ReadRecord(dir) // "riskprop monthly" reports a corrupt record
-	recorded, _ := os.Stat(RecordFile(dir))
-	for _, name := range DataFiles {
-		path, written := filepath.Join(dir, name), record.Written[name]
-		info, err := os.Stat(path)
-		if err != nil || recorded == nil || written.Hash == "" || info.Size() < written.Size {
-			continue
+// ChangedInputs returns the names of the input files in dir that are missing, new or changed,
+// according to its totals file. Without hashes there, it finds only a shortened transactions file.
+func ChangedInputs(dir string) []string {
+	written := ReadTotals(filepath.Clean(dir)).Written
+	return slices.DeleteFunc(slices.Clone(InputFiles), func(name string) bool {
+		if written.Hashes != nil {
+			return !hasChanged(filepath.Join(dir, name), written.Hashes[name])
 		}
-		suspect := name == AccountsFile && info.ModTime().After(recorded.ModTime())
-		if info.Size() > written.Size || (suspect && HashFile(path) != written.Hash) {
-			paths = append(paths, path)
-		}
-	}
-	return paths
+		return name != TransactionsFile || !isShorter(filepath.Join(dir, name), written.Bytes-1) // allow for a line feed
+	})
 }
 
 // isShorter reports whether the file at path has fewer than size bytes. A missing file has none.

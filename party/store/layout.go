@@ -16,6 +16,8 @@ import (
 type layout []string
 
 var (
+	// InputFiles lists the files from which scores are computed.
+	InputFiles = []string{AccountsFile, TransactionsFile, MarginFile}
 	// PreparedFiles lists the files that "riskprop prepare" may write, depending on the export.
 	PreparedFiles = []string{AccountsFile, TransactionsFile, MarginFile, AdjacentFile, TotalsFile}
 	// DataFiles adds the files that "riskprop monthly" may write when it sets the initial scores.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,10 +36,13 @@ type Totals struct {
 	Written Written                 `json:"written"` // zero in releases up to 0.5.0
 }
 
-// Written summarizes a bank's transactions file so that readers can detect truncation.
+// Written describes a bank's input files, so that readers can detect a change.
 type Written struct {
-	Bytes int64       `json:"bytes"`
-	Money json.Number `json:"money"` // total amount, excluding withdrawals
+	Bytes int64       `json:"bytes"` // size of the transactions file as it was converted
+	Money json.Number `json:"money"` // total amount of that file, excluding withdrawals
+	// Hashes has the hash of each of [InputFiles] that exists; see hashText. It is nil in releases up
+	// to 0.10.0, and in the folders of "riskprop monthly", whose record has the hashes.
+	Hashes map[string]string `json:"hashes,omitempty"`
 }
 
 // Caveat is a suspected problem with the export that would affect the result. The investigators'
@@ -101,25 +105,35 @@ func ReadTotals(dir string) (t Totals) {
 	return t
 }
 
-// WrittenMoney returns the total amount of the transactions file as "riskprop prepare" wrote it, or
-// 0 if that is unknown.
-func (t Totals) WrittenMoney() float64 {
-	money := t.Written.Money
-	if t.Written.Bytes <= 0 {
-		// Releases up to 0.5.0 recorded only the total amount of the whole export. Use it if every
-		// row belongs to this bank, whose rows t.Daily counts.
-		rows := 0.0
-		for _, count := range t.Daily {
-			rows += count
-		}
-		if rows != float64(t.Rows[RowsKept]) {
-			return 0
-		}
-		money = t.Money[RowsKept]
-	}
-	amount, err := money.Float64()
+// SealedTotals returns the totals file of the data folder dir, with the present hashes of its input
+// files. If accounts is not nil, it takes the place of the accounts file.
+func SealedTotals(dir string, accounts []byte) ([]byte, error) {
+	t, err := DecodeTotals(dir)
 	if err != nil {
-		return 0
+		return nil, err
 	}
-	return amount
+	t.Written.Hashes = make(map[string]string)
+	for _, name := range InputFiles {
+		hash, ok := hashTextFile(filepath.Join(dir, name))
+		if !ok {
+			return nil, fmt.Errorf("%s is not a readable file", filepath.Join(dir, name))
+		}
+		if name == AccountsFile && accounts != nil {
+			hash = hashText(bytes.NewReader(accounts))
+		}
+		if hash != "" {
+			t.Written.Hashes[name] = hash
+		}
+	}
+	text, err := json.Marshal(t)
+	return append(text, '\n'), err
+}
+
+// Seal records the present hashes of dir's input files in its totals file.
+func Seal(dir string) error {
+	text, err := SealedTotals(dir, nil)
+	if err != nil {
+		return err
+	}
+	return disk.Output{Dir: dir, Private: true}.Write(disk.File{Path: TotalsFile, Data: text})
 }

@@ -10,7 +10,7 @@ func TestReadTotals(t *testing.T) {
 	const keys = `"currency":"EUR","rows":{"outside":2},"written":{"bytes":70,"money":1.5000}}`
 	newBank(t, map[string]string{"totals.json": `{"version":1,` + keys})
 	got := ReadTotals(".")
-	if got.Currency != "EUR" || got.Rows[RowsOutside] != 2 || got.Written.Bytes != 70 || got.WrittenMoney() != 1.5 {
+	if got.Currency != "EUR" || got.Rows[RowsOutside] != 2 || got.Written.Bytes != 70 {
 		t.Errorf("ReadTotals = %+v, want the values of %s", got, keys)
 	}
 	if got := ReadTotals(""); !reflect.DeepEqual(got, Totals{}) {
@@ -26,21 +26,6 @@ func TestReadTotals(t *testing.T) {
 		}
 		if got := ReadTotals("."); !reflect.DeepEqual(got, Totals{}) {
 			t.Errorf("ReadTotals of %q = %+v, want zero", text, got)
-		}
-	}
-}
-
-// Releases up to 0.5.0 recorded only the money of the whole export, which may cover several banks.
-func TestWrittenMoneyOfEarlierRelease(t *testing.T) {
-	for text, want := range map[string]float64{
-		`{"rows":{"kept":3},"money":{"kept":2.5000},"daily":[1,2]}`: 2.5,
-		`{"rows":{"kept":4},"money":{"kept":2.5000},"daily":[1,2]}`: 0,
-		`{"rows":{"kept":3},"money":{"kept":2e5000},"daily":[1,2]}`: 0,
-		`{}`: 0,
-	} {
-		newBank(t, map[string]string{TotalsFile: text})
-		if got := ReadTotals(".").WrittenMoney(); got != want {
-			t.Errorf("WrittenMoney of %s = %v, want %v", text, got, want)
 		}
 	}
 }

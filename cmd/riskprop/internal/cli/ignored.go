@@ -36,6 +36,8 @@ func (l *commandLine) ignoredFlags() []ignoredFlags {
 		{"evaluate", e.Reported == 0 && e.Data == "", "with --reported 0", "whole-schemes"},
 		{"prepare", l.Prepare.Suggest, "with --suggest",
 			"days banks invitation month previous control-rows control-sum"},
+		{"prepare", l.Prepare.Adopt, "with --adopt",
+			"bank banks scores score-column learn encoding days invitation month previous control-rows control-sum"},
 		{"prepare", l.Prepare.Bank != "" && !l.Prepare.Suggest, "with --bank", "banks"},
 		{"learn", !l.Learn.Trains(), "unless a model is trained", "seed"},
 		{"init", l.Init.Renew != "", "with --renew", "role"},

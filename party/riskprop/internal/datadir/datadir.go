@@ -160,18 +160,6 @@ func (f *Folders) Sweep(current store.Month) error {
 	return errors.Join(errs...)
 }
 
-// WarnOfEdits names the edited data files of current and the months that it depends on. They are
-// used as they are, so they may be the cause of a later error or alarm that cannot name them.
-func (f *Folders) WarnOfEdits(current store.Month) {
-	for _, month := range append(current.History(), current) {
-		for _, path := range store.EditedData(f.Config.Store().DataDir(month)) {
-			f.Hooks.Notify(client.Warning, "%s was changed after riskprop wrote it, which can cause errors and "+
-				"alarms: undo the change, or move the file away and run riskprop monthly --month %s to rebuild it",
-				path, month)
-		}
-	}
-}
-
 // ErrForgotten indicates that a month was deleted with riskprop forget.
 var ErrForgotten = errors.New("was deleted with riskprop forget and cannot be rebuilt or run again")
 

@@ -49,8 +49,9 @@ func (b *Builder) repair(ctx context.Context, month store.Month, s *scorer, need
 		return fmt.Errorf("%w: restore them from a backup, since rebuilding them failed: %w", damage, err)
 	}
 	if store.CheckData(b.Folders.Dir(month), needed...) != nil {
-		return fmt.Errorf("%w, which cannot be rebuilt safely from %s: restore them from a backup",
-			damage, b.Exports.dir(month))
+		return fmt.Errorf("%w, which cannot be rebuilt safely from %s, since the export, mapping, labels or release "+
+			"no longer give the same files: restore them from a backup of %s",
+			damage, b.Exports.dir(month), b.Config.Store().DataDir(month))
 	}
 	repaired := "rebuilt them"
 	if b.Folders.DryRun {

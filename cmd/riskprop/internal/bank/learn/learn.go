@@ -235,6 +235,11 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 			if err != nil {
 				return nil, err
 			}
+			if e.Name() == store.TotalsFile {
+				if sealed, err := store.SealedTotals(string(j.Data), accounts); err == nil { // invalid totals stay so
+					data = sealed
+				}
+			}
 			files = append(files, disk.File{Path: j.path(e.Name()), Data: data})
 		}
 		if !slices.Contains(bankFiles(), e.Name()) && !strings.HasPrefix(e.Name(), ".") {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime/debug"
 
@@ -27,10 +26,8 @@ type training struct {
 // models holds the outcome of --learn by bank. It is nil without that flag.
 type models map[string]training
 
-// learnAndMove replaces the initial scores of the folders that the conversion r wrote to stage, and
-// then moves the folders to o.Out. A folder therefore never appears there without its model's
-// scores.
-func (o Options) learnAndMove(ctx context.Context, u *ui.UI, stage string, r *convert.Result) (models, error) {
+// trainAll replaces the initial scores of the folders that the conversion r wrote to stage.
+func trainAll(ctx context.Context, u *ui.UI, stage string, r *convert.Result) (models, error) {
 	if list := r.ScoreList; list.HasScores {
 		return nil, fmt.Errorf("%s: --learn needs a list of suspects, but the column %s has scores: omit --learn, "+
 			"or list only the suspects' ids, or mark them with 1 in a column named suspect; nothing was written",
@@ -45,10 +42,7 @@ func (o Options) learnAndMove(ctx context.Context, u *ui.UI, stage string, r *co
 		}
 		trained[f.Bank] = training{len(f.Suspects), quality}
 	}
-	if err := context.Cause(ctx); err != nil {
-		return nil, err
-	}
-	return trained, moveFolders(stage, string(o.Out), r.Folders)
+	return trained, nil
 }
 
 // train trains a model on f's suspects, and writes its scores and reasons to f's folder, dir. If
@@ -86,27 +80,6 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.
 	files := append(folders.WeakModelFiles("", scoring.Model.Quality),
 		disk.File{Path: store.ReasonsFile, Data: reasons}, disk.File{Path: store.AccountsFile, Data: accounts})
 	return new(scoring.Model.Quality), disk.Output{Dir: dir, Private: true}.Write(files...)
-}
-
-// moveFolders moves the banks' folders from stage to out, where they must be missing or empty. On
-// error, it moves them back.
-func moveFolders(stage, out string, list []convert.Folder) error {
-	if err := disk.MakeFolder(out); err != nil {
-		return err
-	}
-	for i, f := range list {
-		to := filepath.Join(out, f.Bank)
-		if info, err := os.Lstat(to); err == nil && info.IsDir() {
-			_ = os.Remove(to) // fails unless the folder is empty, and then so does Rename
-		}
-		if err := os.Rename(filepath.Join(stage, f.Bank), to); err != nil {
-			for _, moved := range list[:i] {
-				err = errors.Join(err, os.Rename(filepath.Join(out, moved.Bank), filepath.Join(stage, moved.Bank)))
-			}
-			return fmt.Errorf("cannot write %s: %w", to, err)
-		}
-	}
-	return disk.SyncFolder(out)
 }
 
 // count returns the number of banks that have a model.

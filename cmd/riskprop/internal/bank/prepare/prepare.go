@@ -28,6 +28,7 @@ type Options struct {
 	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Built-in mapping for a known data set: ${presets}. reference is the format of TNO's library."`
 	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Mapping that describes your own tables, instead of --from."`
 	Suggest     bool         `xor:"map,out,json" required:"" help:"Print a draft mapping for the tables, and write nothing."`
+	Adopt       bool         `xor:"map,out,json" help:"Accept your edits to the prepared folders that you name instead of tables, so that other commands use them."`
 	Encoding    string       `placeholder:"NAME" help:"With --suggest: the encoding of tables that are not UTF-8, such as windows-1252. The draft records it."`
 	Out         flags.Folder `xor:"out" required:"" placeholder:"DIR" help:"Output folder. Each bank gets a new subfolder."`
 	Bank        config.Name  `placeholder:"NAME" help:"Bank that the files belong to. Omit it for a pooled file of several banks."`
@@ -49,9 +50,12 @@ type Options struct {
 	keepDoubtful bool // see [convert.Job]; set for monthly, which raises alarms instead
 }
 
-// Run converts the input tables into one data folder per bank or, with --suggest, prints a draft
-// mapping.
+// Run converts the input tables into one data folder per bank. With --suggest it prints a draft
+// mapping instead, and with --adopt it accepts edited folders.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	if o.Adopt {
+		return adopt(u, o.Files)
+	}
 	if len(o.Scores) > 1 { // a plain string flag would silently keep only the last file
 		return fmt.Errorf("--scores takes one file, got %d: combine the lists", len(o.Scores))
 	}
@@ -93,15 +97,11 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 // write converts files into o.Out, trains the banks' models if o.Learn is set, and reports the
 // result.
 func (o Options) write(ctx context.Context, u *ui.UI, files []string) error {
-	var stage string
-	if o.Learn {
-		dir, remove, err := folders.StageNear(string(o.Out))
-		if err != nil {
-			return err
-		}
-		defer remove()
-		stage = dir
+	stage, remove, err := folders.StageNear(string(o.Out))
+	if err != nil {
+		return err
 	}
+	defer remove()
 	result, err := o.convert(ctx, u, files, stage, func(activity string, percent int) {
 		u.ShowSteps(activity, percent, 100)
 	})
@@ -110,9 +110,12 @@ func (o Options) write(ctx context.Context, u *ui.UI, files []string) error {
 	}
 	var trained models
 	if o.Learn {
-		if trained, err = o.learnAndMove(ctx, u, stage, result); err != nil {
+		if trained, err = trainAll(ctx, u, stage, result); err != nil {
 			return err
 		}
+	}
+	if err := publish(ctx, stage, string(o.Out), result.Folders); err != nil {
+		return err
 	}
 	return o.report(u, result, trained)
 }
