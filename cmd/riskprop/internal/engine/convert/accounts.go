@@ -95,6 +95,12 @@ func (t *accountTable) all(yield func(uint32, account) bool) {
 	}
 }
 
+// isListed reports whether a customer list has account i.
+func (t *accountTable) isListed(i uint32) bool {
+	_, there := t.listed[i]
+	return there
+}
+
 // place moves accounts from placeholder banks to their real banks. It finds the real bank in other
 // rows with the same account or bank code. Accounts that it cannot move are treated as outside the
 // consortium. It returns each account's new index, which changes if the account is merged with an

@@ -51,8 +51,8 @@ func (b *booker) book(r *parsedRow) {
 	if included && b.needsScores && b.accounts.list[p.destination].line == 0 {
 		b.accounts.list[p.destination].line = uint32(b.row.Line)
 	}
-	if p.source == 0 && p.amount != 0 && !isReversal && window.covers(p.day) {
-		b.recordCash(p)
+	if p.amount != 0 && !isReversal && window.covers(p.day) {
+		b.recordCash(p, r.paidOut)
 	}
 	if !movesMoney {
 		b.journal.totals.addRow(outcomeUnused, p.amount)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/cmd/riskprop/internal/engine/tables"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -139,8 +140,12 @@ func (n *network) doubtDuplicates() {
 		withinFiles = false
 	}
 	if place := d.repeats.firstCopy(withinFiles); place != "" {
+		remedy := "remove them if they were exported twice"
+		if !n.layouts.hasColumn(columns.ID) {
+			remedy += ", " + mapID
+		}
 		n.doubt(config.IdenticalRows, "many payments, in all or on one day, equal an earlier one, and count again",
-			"the first in "+place+"; remove the copies, "+mapID)
+			"the first in "+place+"; "+remedy)
 	}
 	n.doubtRows(config.OverlappingSources, "payments count twice, since two sources list them with the same id",
 		d.inTwoSources, "give both sources the same name")

@@ -54,7 +54,7 @@ func (n *network) placeholderIDs(isMember []bool) (ids []string) {
 		} else {
 			numbered++
 		}
-		if _, listed := n.accounts.listed[i]; !listed && (digits == 0 || cell.IsFiller(a.id)) {
+		if !n.accounts.isListed(i) && (digits == 0 || cell.IsFiller(a.id)) {
 			candidates[i] = true
 		} else if stem := a.id[:len(a.id)-1]; digits == len(a.id) && strings.Trim(stem, "9") == "" {
 			series[stem] = true
@@ -98,17 +98,21 @@ func countDigits(id string) (count int) {
 }
 
 // splitIDs counts the pairs of accounts at a member whose ids differ only in case or leading zeros,
-// unless a party treats them as one. They are not merged, since such ids can be distinct. An
-// account whose bank is unknown is compared with those of the exporting bank.
+// unless a party treats them as one or a customer list has both. They are not merged, since such
+// ids can be distinct. An account whose bank is unknown is compared with the exporting bank's.
 func (n *network) splitIDs(isMember []bool) (pairs tally) {
 	fold := func(id string) string { return cmp.Or(strings.TrimLeft(strings.ToUpper(id), "0"), "0") }
 	if !slices.ContainsFunc(n.accounts.list, func(a account) bool { return a.id != "" && fold(a.id) != a.id }) {
 		return pairs
 	}
 	first := newIndex() // first account with each folded id
-	compare := func(a account, other uint32) {
-		if b := n.accounts.list[other]; other != 0 && cell.CanonicalID(a.id) != cell.CanonicalID(b.id) {
-			pairs.addAt("the form " + ledger.Quote(b.id) + " and " + ledger.Quote(a.id))
+	compare := func(i, j uint32) {
+		a, b := n.accounts.list[i].id, n.accounts.list[j].id
+		if i == 0 || cell.CanonicalID(a) == cell.CanonicalID(b) {
+			return
+		}
+		if !n.accounts.isListed(i) || !n.accounts.isListed(j) {
+			pairs.addAt("the form " + ledger.Quote(a) + " and " + ledger.Quote(b))
 		}
 	}
 	for i, a := range n.accounts.all {
@@ -120,11 +124,11 @@ func (n *network) splitIDs(isMember []bool) (pairs tally) {
 		if other == 0 {
 			first.add(k, i)
 		}
-		compare(a, other)
+		compare(other, i)
 	}
-	for _, a := range n.accounts.all {
+	for i, a := range n.accounts.all {
 		if n.banks.own != "" && n.banks.names[a.bank] == config.OutsideBank {
-			compare(a, first.get(key{n.banks.byName[n.banks.own], fold(a.id)}))
+			compare(first.get(key{n.banks.byName[n.banks.own], fold(a.id)}), i)
 		}
 	}
 	return pairs

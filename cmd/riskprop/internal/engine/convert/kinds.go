@@ -8,9 +8,10 @@ type kind struct {
 	name            string
 	mayReverse      bool // the name may mean a reversal
 	cashIn, cashOut bool
-	// These fields count the period's rows without a payer: those treated as income, those treated
-	// as cash, and the cash rows that are skipped since they have no payee either.
-	asIncome, asCash, withoutAccount int
+	// These fields count the period's rows.
+	asIncome, asCash int // without a payer
+	withoutAccount   int // cash rows without an account on the side that the kind implies
+	debits           int // in a statement, if the kind is listed only as a deposit
 }
 
 // kindTable assigns indices to transaction kinds. Kind 0 is unnamed.

@@ -146,7 +146,7 @@ func (r *repeats) firstCopy(withinFiles bool) string {
 		byDay[row.day] = append(byDay[row.day], row)
 	}
 	for _, row := range all {
-		if areCopies(byDay[row.day], r.distinct[row.day]) {
+		if areCopies(byDay[row.day], r.distinct[row.day], 5) {
 			return r.lines.place(row.again)
 		}
 		delete(byDay, row.day)
@@ -155,19 +155,19 @@ func (r *repeats) firstCopy(withinFiles bool) string {
 	for _, count := range r.distinct {
 		distinct += count
 	}
-	if areCopies(all, distinct) {
+	if areCopies(all, distinct, 2) {
 		return r.lines.place(all[0].again)
 	}
 	return ""
 }
 
 // areCopies reports whether too many of the distinct payments recur: a third, so that a quarter of
-// the rows are repeats, between ten pairs of accounts; or all, between two pairs. A few customers
+// the rows are repeats, between ten pairs of accounts; or all, between fewestPairs. A few customers
 // may well repeat their payments, and that may be laundering.
-func areCopies(recurring []hashedRow, distinct int) bool {
+func areCopies(recurring []hashedRow, distinct, fewestPairs int) bool {
 	pairs := make(map[uint32]bool)
 	for _, row := range recurring {
 		pairs[row.pair] = true
 	}
-	return (3*len(recurring) >= distinct && len(pairs) >= 10) || (len(recurring) == distinct && len(pairs) >= 2)
+	return (3*len(recurring) >= distinct && len(pairs) >= 10) || (len(recurring) == distinct && len(pairs) >= fewestPairs)
 }

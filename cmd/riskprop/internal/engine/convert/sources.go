@@ -191,6 +191,8 @@ func (c *cursor) explain(err error) error {
 	bankless[columns.CounterpartyBank] = ""
 	if errors.Is(err, tabular.ErrEncoding) {
 		hint = ""
+	} else if strings.Contains(err.Error(), config.FillIn) {
+		hint = "; replace each " + config.FillIn + " in the mapping with a column"
 	} else if name := preset.Fitting(c.Header); name != "" {
 		hint = ", which fits --from " + name
 	} else if _, err := columns.Locate(c.Header, bankless); err == nil {

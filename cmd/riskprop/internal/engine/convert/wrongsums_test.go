@@ -53,6 +53,7 @@ func TestWrongSumsAndTheirLookalikes(t *testing.T) {
 			doubts: "cash-kinds", settled: " / cash: {in: [cash, Bareinzahlung]}", sum: 7200, score: "0.500000"},
 		{name: "unlisted, but no cash", mapping: listed, sum: 6215, score: "0.000000",
 			table: month + " / ,,A1,a,7,9/10/2026,cashback / ,,A1,a,8,9/10/2026,cheque deposit"},
+		{name: "a dividend", mapping: listed, table: month + " / ,,A1,a,7,9/10/2026,Cash dividend", sum: 6207},
 		{name: "deposits on the payer's side", mapping: listed, table: month + " / A1,a,,,1000,9/10/2026,cash",
 			doubts: "cash-kinds", settled: " / cash: {in: [cash], account: source}", sum: 7200, score: "0.500000"},
 		{name: "withdrawals under cash.in", mapping: listed, table: month + " / A1,a,,,1000,9/10/2026,cash",
@@ -82,7 +83,9 @@ func TestWrongSumsAndTheirLookalikes(t *testing.T) {
 		{name: "a day twice", table: month + everyDay(15, 15, 20), doubts: "identical-rows"},
 		{name: "a day five times", table: month + strings.Repeat(everyDay(15, 15, 20), 4), doubts: "identical-rows"},
 		{name: "half a day twice", table: month + everyDay(15, 15, 10), doubts: "identical-rows"},
-		{name: "a small day twice", table: fullHeader + everyDay(1, 31, 3) + everyDay(9, 9, 3), doubts: "identical-rows"},
+		{name: "a small day twice", table: fullHeader + everyDay(1, 31, 5) + everyDay(9, 9, 5), doubts: "identical-rows"},
+		{name: "a quiet Sunday", table: fullHeader + everyDay(1, 30, 20) + strings.Repeat(everyDay(31, 31, 2), 2),
+			sum: 6040},
 		{name: "equal deposits", mapping: listed, table: month + strings.Repeat(" / ,,A1,a,900,9/10/2026,cash", 11),
 			sum: 16100},
 		{name: "three smurfs", mapping: listed, sum: 6200 + 33*900,
@@ -143,6 +146,19 @@ func TestExportWithFreshIDs(t *testing.T) {
 	prepare(t, undated, withIDs("T", month), withIDs("U", month)).wantSum(t, 2480)
 }
 
+func TestCashKindThatOnlyLeavesAStatement(t *testing.T) {
+	const mapping = "version: 1\ntransactions: {account: a, counterparty: b, amount: x, kind: k}\n"
+	table := "a,b,x,k / A1,B1,50,sct" + numbered(" / A%d,,-900,ATM", 10)
+	prepare(t, mapping+"cash: {in: [ATM]}", lines(table)).wantDoubts(t, "cash-kinds", "cash.out")
+	prepare(t, mapping+"cash: {in: [ATM], out: [ATM]}", lines(table)).wantSum(t, 50)
+	prepare(t, mapping+"cash: {in: [ATM]}", lines(table+" / A2,,7,ATM")).wantSum(t, 57)
+}
+
+func TestListedIDsAreReal(t *testing.T) {
+	mapping := bareMap + "accounts: {id: id}\n"
+	prepare(t, mapping, lines("id / 041 / 41 / 000000"), lines("f,t,x / 041,41,5 / 000000,41,2")).wantSum(t, 7)
+}
+
 func TestUnlistedPayerStartsAtZero(t *testing.T) {
 	mapping := lines(octoberMap + "} / accounts: {id: id, score: score}")
 	prepare(t, mapping, "id,score\nA2,0.1\n", lines(octoberHeader+" / A9,A2,9000,5.10.26 / A8,A2,5,1.11.26")).
@@ -161,6 +177,7 @@ func TestSecondSheet(t *testing.T) {
 		{"More", "", [][]any{{"A3", "A4", 7, "fee"}}, true},
 		{"More", "sheet: Sheet1", [][]any{{nil, "A4", 7, "cash"}}, true},
 		{"Sheet1 (2)", "sheet: Sheet1", [][]any{header, {"A3", "A4", 7}}, true},
+		{"Sheet2", "sheet: Sheet1", [][]any{header, {"A3", "A4", 7}}, true},
 		{"Last month", "sheet: Sheet1", [][]any{header, {"A3", "A4", 7}}, false},
 		{"Legend", "", [][]any{{"Column", "Meaning", "Example", "Note"}, {"f", "the payer", "A1", "text"}}, false},
 		{"Codes", "", [][]any{{101, "transfer", "SEPA", "in euros"}, {102, "cash", "counter", "any"}}, false},
@@ -186,7 +203,7 @@ func TestSecondSheet(t *testing.T) {
 	}
 }
 
-var guess = regexp.MustCompile(`FILL IN \w+ +# UNSURE: perhaps (.*), but.*`)
+var guess = regexp.MustCompile(`FILL IN \w+ +# UNSURE: perhaps (column \d).*`)
 
 // acceptGuesses replaces each placeholder for a column in draft with the column that it suggests.
 func acceptGuesses(draft string) string { return guess.ReplaceAllString(draft, "$1") }
@@ -229,13 +246,14 @@ func TestDraftDoesNotRunOnAGuess(t *testing.T) {
 func TestDraftListsWithdrawalsAsSuch(t *testing.T) {
 	const statement = "account,counterparty,amount,type / 1,2,5,wire / "
 	for table, want := range map[string]string{
-		statement + "1,,-9,ATM / 1,,-8,ATM":                                     "{out: [ATM]}",
-		statement + "1,,-9,ATM / 1,,8,ATM":                                      "{in: [ATM]}",
-		statement + "1,,-9,ATM / 1,,8,Cash":                                     "{in: [Cash], out: [ATM]}",
-		"account,counterparty,amount,type,dc / 1,2,5,wire,C / 1,,9,ATM,D":       "{out: [ATM]}",
-		"account,counterparty,debit,credit,type / 1,2,,5,wire / 1,,9,0.00,Cash": "{out: [Cash]}",
-		"account,amount,type / 1,5,wire / 1,-9,ATM":                             "{out: [ATM]}",
-		"payer,payee,amount,type / 1,2,5,wire / 1,,9,ATM":                       "{out: [ATM]}",
+		statement + "1,,-9,ATM / 1,,-8,ATM":                                                     "{out: [ATM]}",
+		statement + "1,,-9,ATM / 1,,8,ATM":                                                      "{in: [ATM]}",
+		statement + "1,,-9,ATM / 1,,8,Cash":                                                     "{in: [Cash], out: [ATM]}",
+		"account,counterparty,amount,type,dc / 1,2,5,wire,C / 1,,9,ATM,D":                       "{out: [ATM]}",
+		"account,counterparty,debit,credit,type / 1,2,,5,wire / 1,,9,0.00,Cash":                 "{out: [Cash]}",
+		"account,amount,type / 1,5,wire / 1,-9,ATM":                                             "{out: [ATM]}",
+		"account,amount,type / 1,5,Cash deposit / 1,9,ATM WDL / 2,9,ATM WDL / 1,8,Cash advance": "{in: [Cash deposit], out: [ATM WDL, Cash advance]}",
+		"payer,payee,amount,type / 1,2,5,wire / 1,,9,ATM":                                       "{out: [ATM]}",
 	} {
 		if draft := suggestFor(t, lines(table)).stdout; !strings.Contains(draft, "\ncash: "+want) {
 			t.Errorf("%s: want cash: %s in\n%s", table, want, draft)

@@ -41,13 +41,15 @@ func appendLower(buffer []byte, text string) []byte {
 }
 
 var (
-	hasCashWord = Matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
-		`^storting|esp[eè]ces`)
-	deniesCash    = Matcher(`(?i)(non|\bnot?|niet|hors).?(cash|contant|esp)|cashier.{0,3}che|cash.?(app|back|pool)`)
+	hasCashWord = Matcher(`(?i)cash($|[^bl])|(^|[^a-z])(atm|cdm)($|[^a-z])|^bar($|geld($|[^l])|ein|aus)|geldautoma|` +
+		`contant|^storting|esp[eè]ces|efectivo`)
+	deniesCash = Matcher(`(?i)(non|\bnot?|niet|hors).?(cash|contant|esp)|cashier.{0,3}che|cash.?(app|back|pool)|` +
+		`dividend|interest|fee|refund|rebate|reward|bonus`)
 	isDepositWord = Matcher(`(?i)^((branch|counter|teller).?)?(deposit|einzahlung|versement|d[eé]p[oô]t)$`)
 
 	// IsWithdrawal reports whether the name of a transaction kind suggests that money is paid out.
-	IsWithdrawal = Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
+	IsWithdrawal = Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait|retirada|` +
+		`cash.?(advance|debit)|(^|[^a-z])c?wd[lr]?($|[^a-z])`)
 )
 
 // IsCash reports whether the name of a transaction kind suggests cash.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -51,13 +50,16 @@ func (d *draft) column(key string, c choice) *profile {
 // for the chosen one. The draft then cannot be used until the user has decided.
 func (d *draft) required(key string, c choice) *profile {
 	c = cmp.Or(c, choice{&profile{name: config.FillIn + " " + key}, "no column was recognised"}).take()
-	isAlike := func(other *profile) bool {
-		return !other.taken && (other.mostly(cell.IsIBAN) || other.mostly(isNumber)) &&
-			other.mostly(cell.IsIBAN) == c.mostly(cell.IsIBAN)
+	candidates := []string{scalar(c.name)}
+	for _, other := range d.columns {
+		isAlike := (c.mostly(cell.IsIBAN) && other.mostly(cell.IsIBAN)) || (c.mostly(isNumber) && other.mostly(isNumber))
+		if c.warning == byValuesAlone && !other.taken && isAlike {
+			candidates = append(candidates, scalar(other.name))
+		}
 	}
-	if c.warning == unordered || (c.warning == byValuesAlone && slices.ContainsFunc(d.columns, isAlike)) {
+	if c.warning == unordered || len(candidates) > 1 {
 		c.key = key
-		d.add("  "+key+": "+config.FillIn+" "+key, "perhaps "+scalar(c.name)+", but "+c.warning)
+		d.add("  "+key+": "+config.FillIn+" "+key, "perhaps "+strings.Join(candidates, " or ")+", but "+c.warning)
 		return c.profile
 	}
 	return d.column(key, c)

@@ -47,8 +47,7 @@ var (
 
 func purposeOf(pattern string) purpose {
 	switch name := sourceName(pattern); {
-	case cell.IsWithdrawal(name) && !isDeposit(name) && !strings.Contains(name, "in-out"),
-		strings.Contains(name, "cash-advance"):
+	case cell.IsWithdrawal(name) && !isDeposit(name) && !strings.Contains(name, "in-out"):
 		return forWithdrawals
 	case namesIncome(name):
 		return forIncome

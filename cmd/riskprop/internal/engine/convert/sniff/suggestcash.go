@@ -101,6 +101,9 @@ func (s *sample) purpose() purpose {
 	if use == unknownPurpose && slices.ContainsFunc(s.header, namesSpending) {
 		return forSpending
 	}
+	if slices.ContainsFunc(s.columns, func(c *profile) bool { return c.key == "amount" && paysOut(c.name) }) {
+		return forWithdrawals
+	}
 	return use
 }
 
