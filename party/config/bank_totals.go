@@ -32,7 +32,12 @@ func checkFiles(dir string, names ...string) error {
 	if record, _ := store.ReadRecord(dir); record.Written != nil { // its hashes take precedence
 		return nil
 	}
-	if changed := store.ChangedInputs(dir); len(changed) > 0 {
+	changed, err := store.ChangedInputs(dir)
+	if err != nil {
+		return fmt.Errorf("%w: restore it, or prepare the export again; without that file, the others are used unchecked",
+			err)
+	}
+	if len(changed) > 0 {
 		return fmt.Errorf("%s is not as riskprop wrote it (%s): restore the folder, or prepare the export again; "+
 			"if you changed it on purpose, run riskprop prepare --adopt %s", dir, human.List(changed),
 			human.ShellWord(dir))

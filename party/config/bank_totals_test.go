@@ -32,13 +32,31 @@ func preparedFolder(t *testing.T, transactions string) string {
 func TestFolderWithoutHashes(t *testing.T) {
 	for size := range len(wholeTransactions) + 1 {
 		dir := preparedFolder(t, wholeTransactions[:size])
-		isWhole := size >= len(wholeTransactions)-1
+		isWhole := size >= len(wholeTransactions)-1 // the last line feed may be missing
 		if err := CheckComplete(dir); (err == nil) != isWhole || (FolderWarnings(dir) == nil) != isWhole {
 			t.Errorf("%q: %v, warnings %q", wholeTransactions[:size], err, FolderWarnings(dir))
 		}
 		if err := errors.Join(store.Seal(dir), CheckComplete(dir)); err != nil {
 			t.Errorf("once adopted: %v", err)
 		}
+	}
+}
+
+func TestLineEndsHideNoCut(t *testing.T) {
+	rows := strings.Repeat("1\n", len(wholeTransactions)/2-1)
+	if CheckComplete(preparedFolder(t, strings.ReplaceAll(rows, "\n", "\r\n"))) == nil {
+		t.Error("a shortened file with CRLF is accepted")
+	}
+}
+
+func TestDamagedTotals(t *testing.T) {
+	dir := preparedFolder(t, wholeTransactions)
+	totals := filepath.Join(dir, store.TotalsFile)
+	if err := os.Truncate(totals, 20); err != nil || CheckComplete(dir) == nil {
+		t.Errorf("a cut totals file is accepted: %v", err)
+	}
+	if err := errors.Join(os.Remove(totals), CheckComplete(dir)); err != nil {
+		t.Errorf("without totals: %v", err)
 	}
 }
 

@@ -37,8 +37,8 @@ func CheckData(dir string, names ...string) error {
 		if name == TotalsFile {
 			return !lostTotals
 		}
-		if record.Checks > 0 && record.Written != nil {
-			return !hasChanged(filepath.Join(dir, name), written[name].Hash)
+		if hash := written[name].Hash; record.Checks > 0 && hash != "" {
+			return !hasChanged(filepath.Join(dir, name), hash)
 		}
 		return !isShorter(filepath.Join(dir, name), written[name].Size)
 	})
@@ -50,14 +50,23 @@ func CheckData(dir string, names ...string) error {
 
 // ChangedInputs returns the names of the input files in dir that are missing, new or changed,
 // according to its totals file. Without hashes there, it finds only a shortened transactions file.
-func ChangedInputs(dir string) []string {
-	written := ReadTotals(filepath.Clean(dir)).Written
+// It fails if the totals file is damaged, but not if it is missing.
+func ChangedInputs(dir string) ([]string, error) {
+	totals, err := DecodeTotals(dir)
+	if errors.Is(err, errInvalidTotals) {
+		return nil, err
+	}
+	written := totals.Written
 	return slices.DeleteFunc(slices.Clone(InputFiles), func(name string) bool {
 		if written.Hashes != nil {
 			return !hasChanged(filepath.Join(dir, name), written.Hashes[name])
 		}
-		return name != TransactionsFile || !isShorter(filepath.Join(dir, name), written.Bytes-1) // allow for a line feed
-	})
+		if name != TransactionsFile || written.Bytes == 0 {
+			return true
+		}
+		now, ok := describeTable(filepath.Join(dir, name))
+		return !ok || now.Size >= written.Bytes
+	}), nil
 }
 
 // isShorter reports whether the file at path has fewer than size bytes. A missing file has none.

@@ -13,11 +13,11 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// hashText returns the hash that [HashFile] would give text without a byte order mark, and with a
-// line feed at the end of each line. For a table as riskprop writes it, the two hashes are equal.
-func hashText(text io.Reader) string {
+// describeLines is like describeText, but as if text had no byte order mark, and a line feed at the
+// end of each line. For a table as riskprop writes it, the results are equal.
+func describeLines(text io.Reader) content {
 	decoded := transform.NewReader(text, unicode.BOMOverride(transform.Nop))
-	return describeText(&lineFeeds{from: decoded, last: '\n'}).Hash
+	return describeText(&lineFeeds{from: decoded, last: '\n'})
 }
 
 // lineFeeds is a reader that ends each line with just a line feed.
@@ -48,43 +48,43 @@ func (r *lineFeeds) Read(p []byte) (int, error) {
 	return copy(p, text), err
 }
 
-// hashedFile identifies a version of a file in textHashes.
-type hashedFile struct {
+// fileVersion identifies a version of a file in tableCache.
+type fileVersion struct {
 	path           string
 	size, modified int64
 }
 
-// textHashes caches the results of hashTextFile, since a month checks its files before each step.
-var textHashes sync.Map
+// tableCache has the results of describeTable, since a month checks its files before each step.
+var tableCache sync.Map
 
-// hashTextFile applies hashText to the file at path. The hash of a missing file is "". If the file
-// exists but is not regular or cannot be read, ok is false.
-func hashTextFile(path string) (hash string, ok bool) {
+// describeTable applies describeLines to the file at path. The content of a missing file is zero.
+// If the file exists but is not regular or cannot be read, ok is false.
+func describeTable(path string) (c content, ok bool) {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() { // opening a pipe would block
-		return "", errors.Is(err, fs.ErrNotExist)
+		return content{}, errors.Is(err, fs.ErrNotExist)
 	}
-	version := hashedFile{resolve(path), info.Size(), info.ModTime().UnixNano()}
-	if cached, found := textHashes.Load(version); found {
-		return cached.(string), true
+	version := fileVersion{resolve(path), info.Size(), info.ModTime().UnixNano()}
+	if cached, found := tableCache.Load(version); found {
+		return cached.(content), true
 	}
 	// A further edit might not change the time of a file that was modified just now.
 	isSettled := time.Since(info.ModTime()) > 2*time.Second
 	file, err := os.Open(path)
 	if err != nil {
-		return "", false
+		return content{}, false
 	}
 	defer file.Close()
-	hash = hashText(file)
-	if hash != "" && isSettled {
-		textHashes.Store(version, hash)
+	c = describeLines(file)
+	if c.Hash != "" && isSettled {
+		tableCache.Store(version, c)
 	}
-	return hash, hash != ""
+	return c, c.Hash != ""
 }
 
-// hasChanged reports whether the text of the file at path differs from the one with the given hash,
-// which is "" for a file that did not exist. It leaves an unreadable file for its reader to report.
+// hasChanged reports whether the table at path differs from the one with the given hash, which is
+// "" for a file that did not exist. It leaves an unreadable file for its reader to report.
 func hasChanged(path, hash string) bool {
-	now, ok := hashTextFile(path)
-	return ok && now != hash
+	now, ok := describeTable(path)
+	return ok && now.Hash != hash
 }

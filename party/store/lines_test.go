@@ -16,8 +16,9 @@ func TestHashIgnoresLineEnds(t *testing.T) {
 		end := rapid.SampledFrom([]string{"\n", "\r\n", "\r"}).Draw(t, "end")
 		text := rapid.SampledFrom([]string{"", "\ufeff"}).Draw(t, "mark") + strings.Join(rows, end) +
 			rapid.SampledFrom([]string{"", end}).Draw(t, "last")
-		want := describeText(strings.NewReader(strings.Join(rows, "\n") + "\n")).Hash
-		if hashText(strings.NewReader(text)) != want || hashText(iotest.OneByteReader(strings.NewReader(text))) != want {
+		want := describeText(strings.NewReader(strings.Join(rows, "\n") + "\n"))
+		if describeLines(strings.NewReader(text)) != want ||
+			describeLines(iotest.OneByteReader(strings.NewReader(text))) != want {
 			t.Error("the hash differs from that of the plain text")
 		}
 	})

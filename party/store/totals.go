@@ -40,8 +40,8 @@ type Totals struct {
 type Written struct {
 	Bytes int64       `json:"bytes"` // size of the transactions file as it was converted
 	Money json.Number `json:"money"` // total amount of that file, excluding withdrawals
-	// Hashes has the hash of each of [InputFiles] that exists; see hashText. It is nil in releases up
-	// to 0.10.0, and in the folders of "riskprop monthly", whose record has the hashes.
+	// Hashes has the hash of each of [InputFiles] that exists; see describeLines. It is nil in
+	// releases up to 0.10.0, and in the folders of "riskprop monthly", whose record has the hashes.
 	Hashes map[string]string `json:"hashes,omitempty"`
 }
 
@@ -114,15 +114,15 @@ func SealedTotals(dir string, accounts []byte) ([]byte, error) {
 	}
 	t.Written.Hashes = make(map[string]string)
 	for _, name := range InputFiles {
-		hash, ok := hashTextFile(filepath.Join(dir, name))
+		table, ok := describeTable(filepath.Join(dir, name))
 		if !ok {
 			return nil, fmt.Errorf("%s is not a readable file", filepath.Join(dir, name))
 		}
 		if name == AccountsFile && accounts != nil {
-			hash = hashText(bytes.NewReader(accounts))
+			table = describeLines(bytes.NewReader(accounts))
 		}
-		if hash != "" {
-			t.Written.Hashes[name] = hash
+		if table.Hash != "" {
+			t.Written.Hashes[name] = table.Hash
 		}
 	}
 	text, err := json.Marshal(t)

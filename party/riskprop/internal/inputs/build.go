@@ -111,7 +111,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	if s != nil {
 		if err := s.score(ctx, dir, &record); err != nil {
 			return fmt.Errorf("cannot compute the initial scores: %w",
-				cmp.Or(context.Cause(ctx), b.Notifier.Redact(err, notify.SeeDetails(month))))
+				cmp.Or(context.Cause(ctx), s.historyErr, b.Notifier.Redact(err, notify.SeeDetails(month))))
 		}
 	}
 	if s != nil && s.lostReports > 0 {

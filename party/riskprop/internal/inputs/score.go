@@ -32,7 +32,8 @@ type scorer struct {
 	// earlierFolder returns an earlier month's up-to-date data folder, or "" if none is usable.
 	earlierFolder func(ctx context.Context, month store.Month, needed ...string) (string, error)
 
-	lostReports int // set by learn if it has no reports to train on; see mangledReports
+	historyErr  error // why an earlier month is unusable; already free of account ids
+	lostReports int   // set by learn if it has no reports to train on; see mangledReports
 }
 
 // alarms returns an alarm if training is enabled and the number of reported accounts has fallen
@@ -270,6 +271,7 @@ func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *s
 		}
 		dir, err := s.earlierFolder(ctx, name, store.AccountsFile, store.TransactionsFile)
 		if err != nil {
+			s.historyErr = err
 			return nil, err
 		}
 		if dir == "" {

@@ -231,14 +231,14 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	var others []string // unrecognized files; not copied, since they may hold keys or results
 	for _, e := range entries {
 		if e.Name() == store.TotalsFile || e.Name() == store.AdjacentFile {
-			data, err := disk.ReadText(filepath.Join(string(j.Data), e.Name()))
+			var data []byte
+			if e.Name() == store.TotalsFile {
+				data, err = store.SealedTotals(string(j.Data), accounts)
+			} else {
+				data, err = disk.ReadText(filepath.Join(string(j.Data), e.Name()))
+			}
 			if err != nil {
 				return nil, err
-			}
-			if e.Name() == store.TotalsFile {
-				if sealed, err := store.SealedTotals(string(j.Data), accounts); err == nil { // invalid totals stay so
-					data = sealed
-				}
 			}
 			files = append(files, disk.File{Path: j.path(e.Name()), Data: data})
 		}

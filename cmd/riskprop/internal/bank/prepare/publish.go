@@ -11,6 +11,7 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/party/config"
 	"riskprop/party/store"
 )
 
@@ -47,11 +48,15 @@ func publish(ctx context.Context, stage, out string, list []convert.Folder) erro
 func adopt(u *ui.UI, dirs []string) error {
 	for _, dir := range dirs {
 		if record, _ := store.ReadRecord(dir); record.Written != nil {
-			return fmt.Errorf("%s belongs to riskprop monthly, which takes no edits: correct the export instead", dir)
+			return fmt.Errorf("%s belongs to riskprop monthly, which takes no edits: correct the export instead; "+
+				"if this is a copy, delete its monthly.json first", dir)
+		}
+		if _, err := config.ReadBank(dir); err != nil {
+			return err
 		}
 		err := store.Seal(dir)
 		if errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%s has no %s: name a bank's folder that riskprop prepare wrote", dir, store.TotalsFile)
+			return fmt.Errorf("%s has no %s, so its files are used as they are", dir, store.TotalsFile)
 		} else if err != nil {
 			return err
 		}
