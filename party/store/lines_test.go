@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -33,6 +34,23 @@ func TestCachedHashFollowsAnEdit(t *testing.T) {
 		must(t, os.WriteFile("a.csv", []byte(text), 0o600))
 		if got, want := hasChanged("a.csv", hash), text != "1\n"; got != want {
 			t.Errorf("with %q, hasChanged = %v", text, got)
+		}
+	}
+}
+
+// A month of release 0.10.0 may have run on an edited file, which must then stay in use.
+func TestEditIsDamageOnlyInNewMonths(t *testing.T) {
+	newBank(t, map[string]string{AccountsFile: "1,0.5\n"})
+	written := fmt.Sprintf(`"written":{"accounts.csv":{"size":6,"hash":%q}}}`, HashFile(AccountsFile))
+	for record, wantDamage := range map[string]bool{`"checks":1,`: true, "": false} {
+		must(t, Write(RecordFile("."), []byte(`{"version":1,"export":"e",`+record+written)))
+		must(t, Write(AccountsFile, []byte("1,0.9\n")))
+		if err := CheckData(".", AccountsFile); (err != nil) != wantDamage {
+			t.Errorf("with %q, an edit gives %v", record, err)
+		}
+		must(t, Write(AccountsFile, []byte("1,0")))
+		if CheckData(".", AccountsFile) == nil {
+			t.Errorf("with %q, a cut file is accepted", record)
 		}
 	}
 }
