@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -197,17 +198,18 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 		name, err := folders.Name(dir)
 		return []bank{{name: name, folder: dir}}, members, err
 	}
-	found, err := filepath.Glob(filepath.Join(dir, "*", store.AccountsFile))
+	found, err := fs.Glob(os.DirFS(dir), "*/"+store.AccountsFile)
 	if err != nil || len(found) == 0 {
 		return nil, nil, fmt.Errorf("%s has no %s, nor do its subfolders: pass a bank's data folder",
 			o.Data, store.AccountsFile)
 	}
 	for _, path := range found {
-		name, err := folders.Name(filepath.Dir(path))
+		folder := filepath.Join(dir, filepath.Dir(path))
+		name, err := folders.Name(folder)
 		if err != nil {
 			return nil, nil, err
 		}
-		banks = append(banks, bank{name: name, folder: filepath.Dir(path)})
+		banks = append(banks, bank{name: name, folder: folder})
 		if len(found) > 1 { // with a single folder, the participants come from --with or the transactions
 			members = append(members, name)
 		}
