@@ -19,6 +19,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"syscall"
+	"unicode/utf8"
 
 	"github.com/alecthomas/kong"
 
@@ -89,6 +90,12 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		parser.Stdout = stderr
 		_, _ = parser.Parse([]string{"--help"}) // prints the help, then fails because no command is given
 		return StatusUsage
+	}
+	for i, arg := range args {
+		if !utf8.ValidString(arg) { // the parser would replace the bytes, and so name another file
+			u.Error(fmt.Errorf("argument %d is not UTF-8: if it is a path, rename the file or folder", i+1))
+			return StatusUsage
+		}
 	}
 	command, err := parser.Parse(args)
 	if printed {
@@ -179,6 +186,7 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 		kong.Help(printHelp),
 		kong.PostBuild(extendConfigFlags),
 		kong.PostBuild(addShortFlags),
+		kong.PostBuild(refuseEmptyItems),
 		kong.Resolvers(kong.ResolverFunc(resolveFlag)),
 	}, options...)...)
 }

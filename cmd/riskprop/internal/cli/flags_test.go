@@ -2,6 +2,9 @@ package cli
 
 import (
 	"fmt"
+	"io"
+	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -74,6 +77,63 @@ func TestIgnoredFlagsGetAWarning(t *testing.T) {
 		namesFlag := func(warning, flag string) bool { return strings.HasPrefix(warning, flag+" ") }
 		if !slices.EqualFunc(got, strings.Fields(want), namesFlag) {
 			t.Errorf("%s: got %q, want warnings about %q", args, got, want)
+		}
+	}
+}
+
+func TestListFlagsRefuseEmptyValues(t *testing.T) {
+	checked := 0
+	for _, command := range newParser(new(commandLine)).Model.Leaves(false) {
+		for _, flag := range command.Flags {
+			if flag.Target.Kind() != reflect.Slice {
+				continue
+			}
+			checked++
+			parse := func(text string) error {
+				flag.Target.SetZero()
+				return flag.Parse(kong.Scan(text), flag.Target)
+			}
+			items := []string{"alice", "2026-01", "1k", "0.5"}
+			item := items[slices.IndexFunc(items, func(item string) bool { return parse(item) == nil })]
+			for _, text := range []string{"", " ", ",", item + ",", "," + item, item + ",," + item} {
+				isPath := flag.Tag.Sep == -1 && strings.Contains(text, ",") // such a flag is not split at commas
+				if err := parse(text); (err == nil) != isPath {
+					t.Errorf("%s --%s %q: got %v, %v", command.Path(), flag.Name, text, flag.Target, err)
+				}
+			}
+		}
+	}
+	if checked == 0 {
+		t.Fatal("no list flag was found")
+	}
+}
+
+func TestListFlagsKeepTheirValues(t *testing.T) {
+	for text, want := range map[string][]string{`a,b`: {"a", "b"}, `a\,`: {"a,"}, `a\`: {`a\`}, `a\,\,b`: {"a,,b"}} {
+		line := new(commandLine)
+		_, err := newParser(line).Parse([]string{"learn", "--data=d", "--out=o", "--train-on", text})
+		if got := line.Learn.TrainOn; err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v, want %q", text, got, err, want)
+		}
+	}
+}
+
+func TestEmptyHoldIsAUsageError(t *testing.T) {
+	for _, args := range [][]string{{"--hold", ""}, {"--hold="}, {"--hold=", "--yes"}, {"--hold=2026-01", "--hold", ""},
+		{"--before=2020-01", "--except", "", "--yes"}} {
+		args = append([]string{"forget", "--config=missing.yaml"}, args...)
+		if got := Run(t.Context(), args, io.Discard, io.Discard); got != StatusUsage {
+			t.Errorf("%q: status %d", args, got)
+		}
+	}
+}
+
+func TestArgumentsMustBeUTF8(t *testing.T) {
+	for name, want := range map[string]int{"caf\xe9": StatusUsage, "café": StatusOK} {
+		dir := t.TempDir()
+		got := Run(t.Context(), []string{"gen", "--out", filepath.Join(dir, name)}, io.Discard, io.Discard)
+		if written, _ := os.ReadDir(dir); got != want || (len(written) > 0) != (want == StatusOK) {
+			t.Errorf("%q: status %d, wrote %v", name, got, written)
 		}
 	}
 }

@@ -49,6 +49,8 @@ const referenceConventions = `
 Wherever '--config' names a party's configuration, it also accepts the folder that contains 'config.yaml'. If you
 pass '--config', the commands that messages tell you to run include it. Commands for other parties do not.
 
+Arguments must be UTF-8. A flag that takes a list refuses an empty value or item, such as that of an unset variable.
+
 ## Output
 
 Results and status messages go to standard output, warnings and errors to standard error. Progress is shown, and long

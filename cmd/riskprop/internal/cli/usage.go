@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,6 +28,30 @@ func addShortFlags(k *kong.Kong) error {
 		}
 	}
 	return nil
+}
+
+// refuseEmptyItems makes every list flag reject an empty value or item, as an unset shell variable
+// leaves it. The parser would drop it, so that "forget --hold" would succeed and hold nothing.
+func refuseEmptyItems(k *kong.Kong) error {
+	for _, command := range k.Model.Leaves(false) {
+		for _, flag := range command.Flags {
+			if flag.Target.Kind() == reflect.Slice {
+				flag.Mapper = nonEmptyItems{flag.Mapper}
+			}
+		}
+	}
+	return nil
+}
+
+type nonEmptyItems struct{ list kong.Mapper }
+
+func (m nonEmptyItems) Decode(c *kong.DecodeContext, target reflect.Value) error {
+	text, given := c.Scan.Peek().Value.(string)
+	items := kong.SplitEscaped(text+" ", c.Value.Tag.Sep) // the space keeps an empty last item
+	if given && slices.ContainsFunc(items, func(item string) bool { return strings.TrimSpace(item) == "" }) {
+		return errors.New("a value is empty: check for an unset variable or a stray comma, or omit the flag")
+	}
+	return m.list.Decode(c, target)
 }
 
 // guessedCommands holds advice for commands that do not exist but that users are likely to try. The

@@ -190,7 +190,7 @@ func TestForgetWarnsOfExceptions(t *testing.T) {
 	args := []string{"forget", "--config=alice.yaml", "--before=2021-01"}
 	p.mustRun(append(args, "--except=2020-05", "--yes")...)
 	for except, want := range map[string]string{
-		"2020-05": "--hold", "": "2020-05", "2020-05,2019-05": "2019-05", "2020-05,2021-05": "2021-05",
+		"2020-05": "--hold", "2020-06": "2020-05", "2020-05,2019-05": "2019-05", "2020-05,2021-05": "2021-05",
 	} {
 		if got := p.run(append(args, "--except="+except)...); !strings.Contains(got.Stderr, want) {
 			t.Errorf("with %q: %+v", except, got)
