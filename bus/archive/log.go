@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"riskprop/bus"
+	"riskprop/bus/disk"
 )
 
 // Log is a read-only [bus.Log] backed by an archive file. It keeps an in-memory index of about 200
@@ -43,12 +44,8 @@ func Open(path string, each func(bus.Record) error) (*Log, error) {
 // Salvage is like [Open], but if the error wraps ErrDamaged, it also returns a log containing the
 // entries that precede the damage.
 func Salvage(path string, each func(bus.Record) error) (*Log, error) {
-	info, err := os.Stat(path)
-	if err != nil {
+	if err := disk.CheckRegular(path); err != nil {
 		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
 	file, err := os.Open(path)
 	if err != nil {

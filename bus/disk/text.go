@@ -17,8 +17,8 @@ const (
 	maxLoaded   = 512 << 20
 )
 
-// OpenText opens a CSV, JSON or HTML file written by riskprop. It first scans a large file in
-// constant memory, and rejects the file if a chunk does not look like the expected format. Size
+// OpenText opens a regular CSV, JSON or HTML file written by riskprop. It first scans a large file
+// in constant memory, and rejects the file if a chunk does not look like the expected format. Size
 // alone does not indicate corruption, because big banks produce large files. JSON files are limited
 // to 2 GiB.
 func OpenText(path string) (*os.File, error) {
@@ -37,10 +37,19 @@ func ReadText(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
+// CheckRegular returns an error if path is a folder, or a device or pipe, which may never end. It
+// leaves a missing or inaccessible file to the code that opens it.
+func CheckRegular(path string) error {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s is not a regular file", path)
+	}
+	return nil
+}
+
 func checkText(path string, maxJSON int64) error {
 	info, err := os.Stat(path)
 	if err != nil || info.Size() < textChunkSize {
-		return nil // if Stat failed, the caller gets the error when it opens the file
+		return CheckRegular(path) // devices and pipes have size 0
 	}
 	file, err := os.Open(path)
 	if err != nil {

@@ -32,6 +32,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -161,6 +162,16 @@ const reconnectReports = 600
 
 // readFile reads and checks a configuration file.
 func readFile(path string) (*server.Options, error) {
+	// nats-server would read a device or pipe without limit.
+	if err := disk.CheckRegular(path); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+	}
+	fields, _ := conf.ParseFile(path) // ProcessConfigFile reports the error
+	for _, file := range namedFiles(fields, "cert_file", "key_file", "ca_file") {
+		if err := disk.CheckRegular(file); err != nil {
+			return nil, fmt.Errorf("%w: %s: %w", ErrConfig, path, err)
+		}
+	}
 	opts, err := server.ProcessConfigFile(path)
 	if err != nil { // redact the cluster's password, which the error may quote as part of a server URL
 		return nil, fmt.Errorf("%w: %s", ErrConfig,
@@ -257,22 +268,22 @@ func Secrets(path string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s", ErrConfig, path) // omit err, which may quote secrets from the file
 	}
-	return append(keyFiles(fields), path), nil
+	return append(namedFiles(fields, "key_file"), path), nil
 }
 
-// keyFiles recursively collects the key_file paths in a section of a parsed configuration.
-func keyFiles(part any) (files []string) {
+// namedFiles recursively collects the paths under keys in a section of a parsed configuration.
+func namedFiles(part any, keys ...string) (files []string) {
 	switch part := part.(type) {
 	case map[string]any:
 		for name, value := range part {
-			if file, ok := value.(string); ok && strings.EqualFold(name, "key_file") {
+			if file, ok := value.(string); ok && slices.Contains(keys, strings.ToLower(name)) {
 				files = append(files, file)
 			}
-			files = append(files, keyFiles(value)...)
+			files = append(files, namedFiles(value, keys...)...)
 		}
 	case []any:
 		for _, value := range part {
-			files = append(files, keyFiles(value)...)
+			files = append(files, namedFiles(value, keys...)...)
 		}
 	}
 	return files

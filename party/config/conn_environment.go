@@ -174,7 +174,7 @@ func ReadEnvironment() (Environment, error) {
 	s := readVariables()
 	context, err := readContext()
 	s.addContext(context)
-	selected, _ := os.ReadFile(filepath.Join(natsFolder(), "context.txt")) // the file usually does not exist
+	selected, _ := readFile(filepath.Join(natsFolder(), "context.txt"), nil) // the file usually does not exist
 	return Environment{
 		URL: s["url"].value, URLSource: s["url"].source, CA: s["ca"].path(), InboxPrefix: s["inbox_prefix"].value,
 		TLS: s.has("ca") || s.has("cert") || s.has("tls_first"), Selected: context == nil && len(selected) > 0,

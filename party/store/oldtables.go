@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"riskprop/bus/disk"
 )
 
 // looksEdited reports whether there are signs that a table without a checksum was edited. Releases
@@ -65,7 +67,7 @@ const oldColumns = `amount amount_in amount_out ask ask_rank bank bank_destinati
 // column, a line of notes, or a spreadsheet's delimiter, line ending or byte order mark makes it
 // return false.
 func hasWrittenLayout(path string) bool {
-	file, err := os.Open(path)
+	file, err := disk.OpenText(path)
 	if err != nil {
 		return false
 	}

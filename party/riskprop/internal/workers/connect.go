@@ -7,6 +7,7 @@
 package workers
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"riskprop/bus/disk"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/job"
@@ -68,7 +70,7 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 	if err := w.Validate(); err != nil {
 		return nil, err
 	}
-	if err := config.CheckPrivate(w.Credentials); err != nil {
+	if err := cmp.Or(disk.CheckRegular(w.Credentials), config.CheckPrivate(w.Credentials)); err != nil {
 		return nil, fmt.Errorf("credentials for the workers' server: %w", err)
 	}
 	login, err := nats.NkeyOptionFromSeed(w.Credentials)

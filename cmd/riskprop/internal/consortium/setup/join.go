@@ -195,7 +195,7 @@ func (j *joiner) accept() error {
 	if j.party.Invitation != nil {
 		return replaceFile(j.party.Consortium, j.invitation.Marshal())
 	}
-	old, err := os.ReadFile(j.file)
+	old, err := disk.ReadText(j.file)
 	if err != nil {
 		return err
 	}

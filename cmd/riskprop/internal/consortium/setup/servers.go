@@ -175,7 +175,11 @@ func (c *ServerOptions) checkCertificate(u *ui.UI) error {
 	if c.DevCA {
 		return nil
 	}
-	pair, err := tls.LoadX509KeyPair(c.serverPath(c.TLSCert), c.serverPath(c.TLSKey))
+	cert, key := c.serverPath(c.TLSCert), c.serverPath(c.TLSKey)
+	if err := cmp.Or(disk.CheckRegular(cert), disk.CheckRegular(key)); err != nil {
+		return err
+	}
+	pair, err := tls.LoadX509KeyPair(cert, key)
 	use := certificate.Use{Hosts: c.Host}
 	if err == nil && c.CA != "" {
 		var roots []byte

@@ -63,6 +63,9 @@ func readData(dir string, rules ledger.Rules) (*bankData, error) {
 
 func copyOf(path string) func(io.Writer) error {
 	return func(w io.Writer) error {
+		if err := disk.CheckRegular(path); err != nil {
+			return err
+		}
 		file, err := os.Open(path)
 		if err != nil {
 			return err
