@@ -80,7 +80,7 @@ func TestEnvironment(t *testing.T) {
 }
 
 func TestJWTAndSeedVariables(t *testing.T) {
-	user, _ := nkeys.CreateUser()
+	user, _ := nkeys.FromSeed(encodeUserSeed(testSeed("user")))
 	public, _ := user.PublicKey()
 	seed, _ := user.Seed()
 	jwt := "eyJ0." + base64.RawURLEncoding.EncodeToString([]byte(`{"sub":"`+public+`"}`)) + ".x"

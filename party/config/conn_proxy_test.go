@@ -68,9 +68,9 @@ func TestSecretInPlaceOfAPath(t *testing.T) {
 
 // testCreds returns an unsigned JWT, and the seed of its user.
 func testCreds(name string) (jwt, seed string) {
-	key, _ := nkeys.FromRawSeed(nkeys.PrefixByteUser, testSeed(name))
+	encoded := encodeUserSeed(testSeed(name))
+	key, _ := nkeys.FromSeed(encoded)
 	public, _ := key.PublicKey()
-	encoded, _ := key.Seed()
 	return "eyJ0." + base64.RawURLEncoding.EncodeToString([]byte(`{"sub":"`+public+`"}`)) + ".sig", string(encoded)
 }
 

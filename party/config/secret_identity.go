@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"crypto/fips140"
 	"crypto/rand"
+	"encoding/base32"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -125,11 +127,27 @@ func (id *Identity) nkey() (nkeys.KeyPair, error) {
 	}
 	raw := seal.Derive(id.seed[:], label)
 	defer clear(raw[:])
-	pair, err := nkeys.FromRawSeed(nkeys.PrefixByteUser, raw[:])
-	if err != nil {
-		return nil, fmt.Errorf("derive the nkey of %s: %w", id.Name, err)
+	seed := encodeUserSeed(raw[:])
+	defer clear(seed)
+	return nkeys.FromSeed(seed)
+}
+
+// encodeUserSeed returns the text form (SU…) of a NATS user's Ed25519 seed. Package nkeys can do
+// this too, but with different parameters before and from version 1.0. The caller must wipe the
+// result.
+func encodeUserSeed(raw []byte) []byte {
+	data := append(make([]byte, 0, len(raw)+4), 0x95, 0) // the letters S and U, in five bits each
+	data = append(data, raw...)
+	var crc uint16 // CRC-16/XMODEM
+	for _, b := range data {
+		crc ^= uint16(b) << 8
+		for range 8 {
+			crc = crc<<1 ^ (crc>>15)*0x1021
+		}
 	}
-	return pair, nil
+	data = binary.LittleEndian.AppendUint16(data, crc)
+	defer clear(data)
+	return base32.StdEncoding.WithPadding(base32.NoPadding).AppendEncode(nil, data)
 }
 
 // Public returns the party's name, role and public keys. It panics if the identity was wiped.
