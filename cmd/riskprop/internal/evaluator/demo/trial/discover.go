@@ -48,7 +48,7 @@ func (o *operator) addDiscovered(ctx context.Context, u *ui.UI) {
 	if len(o.party.Servers) > 1 {
 		return
 	}
-	cause := "the cluster advertises no other server"
+	cause := "the cluster advertises no other server, or uses TLS on a nats-server before 2.12, which hides them"
 	if err := cmp.Or(errs...); err != nil {
 		cause = err.Error()
 	}
