@@ -5,7 +5,7 @@ kind: propagate
 session: run-MONTH
 deadline: 20d after MONTH            # who waits on the 21st of the next month ends the session
 start_by: 10d after MONTH            # from the 11th, monthly goes on without late banks, if the threshold can spare them
-grace: 30m                           # wait this long for a silent bank; the shipped services restart within 6 minutes
+grace: 30m                           # wait this long for a silent bank; the shipped services restart within 10 minutes
 key_bits: 2048                       # of the key that the session generates for itself
 periods: 1                           # more of them find fewer launderers
 iterations: 3

@@ -7,7 +7,7 @@ kind: propagate
 session: neighbourhood-MONTH
 deadline: 20d after MONTH
 start_by: 10d after MONTH            # from the 11th, monthly goes on without late banks, if the threshold can spare them
-grace: 30m                           # wait this long for a silent bank; the shipped services restart within 6 minutes
+grace: 30m                           # wait this long for a silent bank; the shipped services restart within 10 minutes
 key_bits: 2048
 method: neighbourhood                # risk spreads to payers and payees; the data have one period
 mean_score: 0.01                     # every bank scales its initial scores to this mean: see docs/learning.md

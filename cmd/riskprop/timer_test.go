@@ -69,9 +69,9 @@ func joinedBank(t *testing.T) string {
 // A bank that crashes must be back before the others continue without it.
 func TestGraceOutlastsARestart(t *testing.T) {
 	t.Parallel()
-	// Kubernetes doubles the delay before a Job's next pod, up to six minutes. No manifest can
+	// Kubernetes doubles the delay before a Job's next pod, up to ten minutes. No manifest can
 	// change that.
-	delays := map[string]time.Duration{"a Kubernetes Job": 6 * time.Minute}
+	delays := map[string]time.Duration{"a Kubernetes Job": 10 * time.Minute}
 	for _, unit := range globConfigs(t, "systemd/*.service") {
 		delay, err := time.ParseDuration(strings.Replace(submatch(t, unit, `^RestartSec=(.+)`), "min", "m", 1))
 		clitest.Check(t, err)

@@ -36,7 +36,7 @@ spec:
   concurrencyPolicy: Forbid # a call can wait for days
   jobTemplate:
     spec:
-      backoffLimit: 250 # about a day of attempts; then the next Job takes over
+      backoffLimit: 250 # about two days of attempts; then the next Job takes over
       ttlSecondsAfterFinished: 86400 # a failed Job keeps its alert firing until it is deleted
       # 3 is a month without a result, 2 a wrong command line. After 1, a crash or a reboot a new
       # pod resumes.
