@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -149,7 +150,7 @@ func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) 
 			ledger.Reported, ledger.Cleared, ledger.Open)
 		m.labelFormat(&f)
 		layout = m.labelLayout()
-		if err := m.verdict(nil); err != nil {
+		if err := cmp.Or(m.doc.joined, m.verdict(nil)); err != nil {
 			return nil, err
 		}
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -111,9 +112,12 @@ func TestRepeatKeepsTheRestOfAnyTemplate(t *testing.T) {
 		edit("0.8", "\n    a: 0.5\n    b: 1") + "leave_out: ['it''s # 1',\n  \"a\\\"\\u00e9\", 007]\nalert_share: 2%\n",
 		"{" + edit("\nperiods", ", periods", "\n", ",\n", "0.8", "{a: 0.5, b: 1}") + "  leave_out: [a, 'b, c']}",
 	} {
-		first := firstEdition(t)
-		first.Session = fileWith(t, template)
-		v := buildInvitation(t, first)
+		// Insert the template as an earlier release did, which accepted values that span lines.
+		text := buildInvitation(t, firstEdition(t)).Marshal()
+		v, err := ParseInvitation("f", bytes.Replace(text, []byte(invitedTemplate), plainText([]byte(template)), 1))
+		if err != nil || bytes.Equal(v.Marshal(), text) {
+			t.Fatalf("%s was not inserted: %v", template, err)
+		}
 		before := termsOf(t, v, "2030-03")
 		want := before.Session.Renamed(before.Session.ID + "-2").propagate
 		want.MaxRuns = uint32(before.MaxRuns + 1)

@@ -53,6 +53,8 @@ type Map struct {
 	AccountFiles []string // path patterns of the account tables, as in Source.Files
 
 	Dismiss []string // findings that the user has declared false, such as [IdenticalRows]
+
+	lines
 }
 
 // OutsideBank stands in for a bank that an export does not name. No member can have this name.
@@ -123,7 +125,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 		"direction", "reversals", "only", "skip", "time", "rates", "banks", "bank_zeros", "cash", "score",
 		"sources", "currency", "dismiss", "ignore",
 	})
-	described := &Map{StripZeros: m.choice("bank_zeros", "keep", "strip") == "strip"}
+	described := &Map{StripZeros: m.choice("bank_zeros", "keep", "strip") == "strip", lines: m.doc.lines}
 	if m.has("transactions") || !m.has("sources") {
 		m.mapRows(described)
 	}

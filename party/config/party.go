@@ -67,6 +67,7 @@ type Party struct {
 	// literalMonths counts the occurrences of "MONTH" in Data that come from the path of the
 	// configuration file's folder. They are not placeholders.
 	literalMonths int
+	lines
 }
 
 // ShareFile returns the path of the member's key share backup for session, or "" if p.Keys is
@@ -100,7 +101,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 		Log: DefaultLog, CA: m.pathOr("ca"), Session: m.pathOr("session"),
 		Data: m.pathOr("data"), Scores: m.pathOr("scores"), Keys: m.pathOr("keys"),
 		Metrics: m.textOr("metrics", ""), MetricsFolder: m.pathOr("metrics_folder"),
-		Proxy: m.proxy(),
+		Proxy: m.proxy(), lines: m.doc.lines,
 	}
 	m.login(p)
 	if m.has("inbox_prefix") {

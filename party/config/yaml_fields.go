@@ -31,6 +31,7 @@ type document struct {
 	maxVersion uint8  // highest supported file version; 0 means fileVersion
 	month      string // if set, replaces the placeholder in the values of monthKeys
 	err        error
+	lines
 }
 
 // yamlMap is a YAML mapping with typed accessors for its fields. After an error, the accessors
@@ -170,6 +171,8 @@ func (m *yamlMap) scalar(key string, node ast.Node) string {
 	switch _, null := node.(*ast.NullNode); {
 	case null:
 		why = "the value is missing: write one, or remove the line"
+	case entries(node) != nil: // in a list inside braces, the YAML library splits even at the colon of a port
+		why = "this must be a single value: if it contains a colon, put it in quotes"
 	case !ok:
 		why = "this must be a single value"
 	case text == "":
@@ -351,7 +354,7 @@ func (m *yamlMap) mappings(key string, limit int, keys ...string) []*yamlMap {
 func (m *yamlMap) verdict(err error) error {
 	switch {
 	case m.doc.err != nil:
-		return m.doc.err
+		return cmp.Or(m.doc.joined, m.doc.err) // joined lines are the likely cause
 	case err != nil:
 		return fmt.Errorf("%s: %w", m.doc.file, err)
 	}

@@ -27,6 +27,7 @@ func open(doc *document, data []byte, keys []string) *yamlMap {
 		doc.err = err
 		return &yamlMap{doc: doc}
 	}
+	doc.joined = findJoined(doc.file, top)
 	m := doc.mapping("", top, append([]string{"version"}, keys...))
 	keysErr := doc.err // set aside, so that an unsupported version is reported first
 	doc.err = nil

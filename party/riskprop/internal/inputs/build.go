@@ -11,9 +11,11 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/month/alarm"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/riskprop/internal/sent"
 	"riskprop/party/store"
 )
 
@@ -47,7 +49,19 @@ func (b *Builder) Close() {
 // to months.
 func (b *Builder) Build(ctx context.Context, next step.Step, training Training, late bool) error {
 	clear(b.unprepared)
+	mapping, err := config.LoadMap(b.Config.Monthly.Mapping)
+	if err == nil && next.Kind == step.Prepare && mapping.CheckLines() != nil && !b.hasSent(next.Inputs) {
+		return mapping.CheckLines()
+	}
 	return b.build(ctx, b.Month, next, b.newScorer(training, late))
+}
+
+// hasSent reports whether the month has sent scores, and its record, unless it is lost, is for the
+// export and the mapping of in.
+func (b *Builder) hasSent(in step.Inputs) bool {
+	sessions, _, _ := sent.Sessions(b.Config, string(b.Month)) // the caller of Build has reported both errors
+	old, _ := b.Folders.Record(b.Month)
+	return sessions != nil && (!old.Exists() || old.Export == in.Export)
 }
 
 func (b *Builder) newScorer(training Training, late bool) *scorer {

@@ -198,6 +198,9 @@ func differingPairs(t *testing.T, of reflect.Type, outer ...reflect.Type) map[st
 	switch of.Kind() {
 	case reflect.Struct:
 		for field := range of.Fields() {
+			if field.Name == "lines" { // the layout of the file is no setting, and must not change the digest
+				continue
+			}
 			if !field.IsExported() {
 				t.Fatalf("%v.%s is not exported, and so does not reach the digest", of, field.Name)
 			}

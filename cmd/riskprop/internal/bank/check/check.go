@@ -181,7 +181,7 @@ func termsOf(u *ui.UI, path string) (terms, error) {
 	if notice := session.Notice(); err == nil && notice != "" {
 		u.Say("%s", notice)
 	}
-	return terms{PropagateManifest: manifest, fromFile: true, session: *session}, err
+	return terms{PropagateManifest: manifest, fromFile: true, session: *session}, cmp.Or(err, session.CheckLines())
 }
 
 // banks returns the banks to check and the participants' names. members is nil if the participants

@@ -237,6 +237,7 @@ func TestFiles(t *testing.T) {
 		"passphrase_file: file":            {"passphrase FAILED file: mode 0644"},
 		"passphrase_file: passphrase":      {"passphrase ok", "identity ok", peers},
 		"consortium: broken.yaml":          {"consortium FAILED broken.yaml", "identity unknown", "data unknown"},
+		"metrics_folder: open\n  x":        {"config FAILED lines 10 to 11", peers},
 		"data:":                            {"data FAILED no folder", peers},
 		"data: missing":                    {"data FAILED accounts.csv is missing", peers},
 		"data: bad":                        {"data FAILED accounts.csv", peers},

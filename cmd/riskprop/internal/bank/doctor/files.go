@@ -31,7 +31,18 @@ func (c *checker) checkConfiguration() bool {
 	}
 	c.Name = c.party.Name
 	c.ok("config", "%s is the configuration of %s", c.config, c.party.Name)
+	c.checkLines("config", c.party)
+	if session, err := config.LoadSession(c.session); err == nil { // checkVersions reports the error
+		c.checkLines("config", session)
+	}
 	return true
+}
+
+// checkLines reports a value in file that runs over several lines.
+func (c *checker) checkLines(check string, file interface{ CheckLines() error }) {
+	if err := file.CheckLines(); err != nil {
+		c.fail(check, "correct the file before the next session begins", "%v", err)
+	}
 }
 
 // checkIdentity loads the identity and any configured passphrase, and verifies the identity's keys
@@ -105,9 +116,11 @@ func (c *checker) checkData() {
 		return
 	}
 	if m := c.party.Monthly; m != nil {
-		if _, err := config.LoadMap(m.Mapping); err != nil {
+		if mapping, err := config.LoadMap(m.Mapping); err != nil {
 			c.warn("mapping", "fix the mapping; if it is missing, riskprop join drafts one from an export",
 				"%v", err)
+		} else {
+			c.checkLines("mapping", mapping)
 		}
 		for _, warning := range (config.LabelSource{Path: m.Labels}).Ignored(filepath.Dir(m.Labels)) {
 			c.warn("data", "check whether this is intended", "%s", warning)

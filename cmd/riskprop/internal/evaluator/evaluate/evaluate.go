@@ -117,7 +117,7 @@ func (o *Options) readSession() error {
 		return fmt.Errorf("%s: evaluating several months requires the neighbourhood method, "+
 			"without noise or open_share", o.Session)
 	}
-	return err
+	return cmp.Or(err, s.CheckLines())
 }
 
 func (o Options) check() error {
