@@ -132,6 +132,9 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string, stage st
 	if o.Map != "" {
 		mapping, err = config.LoadMap(o.Map)
 	}
+	if err == nil && !o.keepDoubtful { // monthly checks the lines itself, since a repair must accept them
+		err = mapping.CheckLines()
+	}
 	if err == nil && o.Invitation != "" {
 		err = o.complete(mapping)
 	}
