@@ -198,7 +198,12 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 		name, err := folders.Name(dir)
 		return []bank{{name: name, folder: dir}}, members, err
 	}
-	found, err := fs.Glob(os.DirFS(dir), "*/"+store.AccountsFile)
+	// Either file marks a bank's folder, so that the loss of the other is reported.
+	found, err := fs.Glob(os.DirFS(dir), "*/*.csv")
+	found = slices.DeleteFunc(found, func(path string) bool {
+		return filepath.Base(path) != store.AccountsFile && filepath.Base(path) != store.TransactionsFile
+	})
+	found = slices.CompactFunc(found, func(a, b string) bool { return filepath.Dir(a) == filepath.Dir(b) })
 	if err != nil || len(found) == 0 {
 		return nil, nil, fmt.Errorf("%s has no %s, nor do its subfolders: pass a bank's data folder",
 			o.Data, store.AccountsFile)

@@ -59,10 +59,10 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if len(o.Scores) > 1 { // a plain string flag would silently keep only the last file
 		return fmt.Errorf("--scores takes one file, got %d: combine the lists", len(o.Scores))
 	}
-	if o.Learn && cmp.Or(o.Scores...) == "" {
+	if o.Learn && o.Scores == nil {
 		return errors.New("--learn needs suspects to train on: list their ids in a file, and add --scores FILE")
 	}
-	if cmp.Or(o.ScoreColumn...) != "" && cmp.Or(o.Scores...) == "" {
+	if o.ScoreColumn != nil && o.Scores == nil {
 		return errors.New("--score-column needs a list: add --scores FILE")
 	}
 	if o.Encoding != "" && !o.Suggest {

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -199,10 +200,10 @@ func (r *scoreReader) add() {
 	}
 	given := &r.list.byAccount[account]
 	if account == 0 {
-		if r.unknown[name] == nil {
-			r.unknown[name] = new(givenScore)
+		given = cmp.Or(r.unknown[name], new(givenScore))
+		if len(r.unknown) < maxHashes { // beyond that, a repeated id is merely counted again
+			r.unknown[name] = given
 		}
-		given = r.unknown[name]
 	}
 	value := scoreValue(score)
 	r.onlyMarks = r.onlyMarks && (value == 0 || value == 1)
