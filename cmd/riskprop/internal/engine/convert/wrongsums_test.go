@@ -253,6 +253,9 @@ func TestDraftListsWithdrawalsAsSuch(t *testing.T) {
 		"account,counterparty,debit,credit,type / 1,2,,5,wire / 1,,9,0.00,Cash":                 "{out: [Cash]}",
 		"account,amount,type / 1,5,wire / 1,-9,ATM":                                             "{out: [ATM]}",
 		"account,amount,type / 1,5,Cash deposit / 1,9,ATM WDL / 2,9,ATM WDL / 1,8,Cash advance": "{in: [Cash deposit], out: [ATM WDL, Cash advance]}",
+		"account,amount,type / 1,5,Cash deposit / 1,9,ATM":                                      "{in: [Cash deposit]}",
+		"payer,payee,amount,type / 1,2,5,wire / 1,,9,CASH DEP / 1,,9,CASH WDL":                  "{in: [CASH DEP], out: [CASH WDL]}",
+		"payer,payee,amount,type / 1,2,5,wire / 1,,9,Cash / ,1,9,ATM":                           "{in: [ATM], out: [Cash]}",
 		"payer,payee,amount,type / 1,2,5,wire / 1,,9,ATM":                                       "{out: [ATM]}",
 	} {
 		if draft := suggestFor(t, lines(table)).stdout; !strings.Contains(draft, "\ncash: "+want) {

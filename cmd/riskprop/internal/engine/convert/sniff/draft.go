@@ -24,6 +24,7 @@ type draft struct {
 	currencies *profile
 	loneBank   *profile           // bank column that is unmapped because the other side has none
 	isOutgoing func(row int) bool // reports whether money leaves the account in a row of the sample
+	directed   bool               // some row of the sample shows that the table distinguishes directions
 	oneSided   bool               // rows have no counterparty
 }
 

@@ -137,7 +137,11 @@ func (d *draft) transactions(own string) {
 	}
 	signed := len(amount.topValues(isNegative)) > 0
 	d.addf("transactions:")
-	sides, statement := d.sides(signed || debit.profile != nil || direction.profile != nil)
+	d.directed = signed || debit.profile != nil || direction.profile != nil
+	sides, statement := d.sides(d.directed)
+	if !statement { // otherwise the payer's column may have the customer of every cash row
+		d.directed = sides[0].filled < d.rows
+	}
 	if d.column("debit", debit) == nil {
 		d.required("amount", amount)
 	}

@@ -10,9 +10,10 @@ import (
 )
 
 var (
-	isDeposit = cell.Matcher(`(?i)deposit|^(dep|cdpt|ein|cashin)$|[ _-]in$|einzahl|storting|versement|d[eé]p[oô]t`)
-	isPayout  = cell.Matcher(`(?i)^(w|wdl?|wdr|wth|cwdl|aus)$`)
-	isCounter = cell.Matcher(`^(counter|contract)(id|no|nr|number)?$`)
+	isDeposit    = cell.Matcher(`(?i)deposit|[ _-]dep$|^(dep|cdpt|ein|cashin)$|[ _-]in$|einzahl|storting|versement|d[eé]p[oô]t`)
+	isPayout     = cell.Matcher(`(?i)^(w|wdl?|wdr|wth|cwdl|aus)$`)
+	namesMachine = cell.Matcher(`(?i)atm|automa`)
+	isCounter    = cell.Matcher(`^(counter|contract)(id|no|nr|number)?$`)
 )
 
 // namesTwoSides reports whether the header has a payer and a payee, or a counterparty.
@@ -71,14 +72,14 @@ func outgoingRows(amount, debit, direction *profile, sides []*profile, statement
 }
 
 // onlyLeaves reports whether money leaves the account in every row of a kind whose name does not say
-// deposit.
+// deposit. If the table shows no directions, only a cash machine is assumed to pay out.
 func (d *draft) onlyLeaves(kinds *profile, kind string) bool {
 	for row, text := range kinds.cells {
 		if text == kind && !d.isOutgoing(row) {
 			return false
 		}
 	}
-	return !isDeposit(kind)
+	return !isDeposit(kind) && (d.directed || namesMachine(kind))
 }
 
 // movements returns the column that distinguishes deposits from withdrawals in a table without
@@ -130,6 +131,9 @@ func (d *draft) cashOrCards(kinds *profile) {
 	out := kinds.topValues(func(text string) bool {
 		return paysOut(text) || (use == forSpending && cell.IsCash(text) && !isDeposit(text))
 	})
+	if !d.directed && slices.ContainsFunc(in, isDeposit) { // the conversion asks about a kind such as ATM
+		in = slices.DeleteFunc(in, func(kind string) bool { return namesMachine(kind) && !isDeposit(kind) })
+	}
 	in, withdrawals := d.splitCash(kinds, in)
 	out = append(out, withdrawals...)
 	switch {
