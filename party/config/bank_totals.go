@@ -34,13 +34,13 @@ func checkFiles(dir string, names ...string) error {
 	}
 	changed, err := store.ChangedInputs(dir)
 	if err != nil {
-		return fmt.Errorf("%w: restore it, or prepare the export again; without that file, the others are used unchecked",
-			err)
+		return fmt.Errorf("%w: restore it, or prepare the export again; "+
+			"without that file, the others are used unchecked", err)
 	}
 	if len(changed) > 0 {
-		return fmt.Errorf("%s is not as riskprop wrote it (%s): restore the folder, or prepare the export again; "+
-			"if you changed it on purpose, run riskprop prepare --adopt %s", dir, human.List(changed),
-			human.ShellWord(dir))
+		return fmt.Errorf("%s is not as its %s records (%s): restore the folder, or prepare the export again; "+
+			"if you changed it on purpose, run riskprop prepare --adopt %s",
+			dir, store.TotalsFile, human.List(changed), human.ShellWord(dir))
 	}
 	return nil
 }

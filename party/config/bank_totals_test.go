@@ -76,7 +76,8 @@ func TestSealedFolder(t *testing.T) {
 		"": false,
 	} {
 		dir := preparedFolder(t, wholeTransactions)
-		err := errors.Join(store.Seal(dir), os.WriteFile(filepath.Join(dir, store.TransactionsFile), []byte(text), 0o600))
+		err := errors.Join(store.Seal(dir),
+			os.WriteFile(filepath.Join(dir, store.TransactionsFile), []byte(text), 0o600))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -46,7 +46,8 @@ func (n *network) doubtCash() {
 	}
 	add(assumed, "all money without a payer counts as cash, whatever its kind",
 		"list the kinds that are cash deposits under cash.in, or write cash: {in: [cash]} if there are none")
-	add(missed, "money that looks like cash deposits raises no score", "add deposits to cash.in, and withdrawals to cash.out")
+	add(missed, "money that looks like cash deposits raises no score",
+		"add deposits to cash.in, and withdrawals to cash.out")
 	add(skipped, "no row of a kind under cash.in has its account on the expected side, so all are skipped",
 		"if they are withdrawals, add them to cash.out; otherwise export all deposits with the account on one side, "+
 			"and name that side as cash.account, or correct the direction of a statement")

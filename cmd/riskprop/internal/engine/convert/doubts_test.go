@@ -329,7 +329,8 @@ func TestAllDoubtsInOneRun(t *testing.T) {
 // A preset cannot be edited, so the advice must lead to a mapping that can.
 func TestDoubtWithPreset(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write(t, "t.csv", lines("step,type,amount,nameOrig,nameDest,isFraud"+strings.Repeat(" / 1,TRANSFER,5,1,2,0 / 1,TRANSFER,5,1,3,0", 2)))
+	write(t, "t.csv", lines("step,type,amount,nameOrig,nameDest,isFraud"+
+		strings.Repeat(" / 1,TRANSFER,5,1,2,0 / 1,TRANSFER,5,1,3,0", 2)))
 	runWith(t, Options{From: "paysim", Out: "out", Banks: 3, Files: []string{"t.csv"}}).
 		wantDoubts(t, "identical-rows", "--suggest")
 }

@@ -174,7 +174,8 @@ func TestWithoutPayer(t *testing.T) {
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount, kind: kind}", "from,to,amount,kind", []example{
 		{name: "cash is listed", mapping: "cash: {in: [cash]}", rows: rows,
 			want: ",,1,a,5,0,Cash / (no payer),(outside),1,a,7,0,loan"},
-		{name: "nothing is listed", rows: rows, want: ",,1,a,5,0,Cash / ,,1,a,7,0,loan", doubts: "cash-kinds", problem: `"loan"`},
+		{name: "nothing is listed", rows: rows, want: ",,1,a,5,0,Cash / ,,1,a,7,0,loan",
+			doubts: "cash-kinds", problem: `"loan"`},
 	})
 }
 

@@ -169,5 +169,6 @@ func areCopies(recurring []hashedRow, distinct, fewestPairs int) bool {
 	for _, row := range recurring {
 		pairs[row.pair] = true
 	}
-	return (3*len(recurring) >= distinct && len(pairs) >= 10) || (len(recurring) == distinct && len(pairs) >= fewestPairs)
+	isThird, isAll := 3*len(recurring) >= distinct, len(recurring) == distinct
+	return (isThird && len(pairs) >= 10) || (isAll && len(pairs) >= fewestPairs)
 }

@@ -63,7 +63,8 @@ func TestTimeOfDayColumn(t *testing.T) {
 	runExamples(t, columns+", time: day} / "+zones, "f,t,x,day,at", []example{
 		{name: "before midnight", rows: "1,2,1,31.10.26,22:59 / 1,2,2,31.10.26, / 1,2,4,31.10.26,23:30+01:00",
 			want: "1,a,2,a,7,0,"},
-		{name: "after midnight", rows: "1,2,1,31.10.26,11:00 PM / 1,2,2,2026-10-31T00:00:00,233000", want: "1,a,2,a,3,1,"},
+		{name: "after midnight", rows: "1,2,1,31.10.26,11:00 PM / 1,2,2,2026-10-31T00:00:00,233000",
+			want: "1,a,2,a,3,1,"},
 		{name: "lost zeros", rows: "1,2,1,31.10.26,2330", problem: "t1.csv:2: column at"},
 		{name: "no time", rows: "1,2,1,31.10.26,25:00", problem: "t1.csv:2: column at"},
 	})

@@ -47,7 +47,8 @@ func TestWrongSumsAndTheirLookalikes(t *testing.T) {
 			doubts: "cash-kinds", settled: listed, sum: 7200, score: "0.000000"},
 		{name: "withdrawal as cash", table: month + " / ,,A1,a,1000,9/10/2026,ATM withdrawal",
 			doubts: "cash-kinds", settled: " / cash: {out: [ATM withdrawal]}", sum: 6200, score: "0.000000"},
-		{name: "only cash has no payer", table: month + " / ,,A1,a,1000,9/10/2026,Deposit", sum: 7200, score: "0.500000"},
+		{name: "only cash has no payer", table: month + " / ,,A1,a,1000,9/10/2026,Deposit",
+			sum: 7200, score: "0.500000"},
 		{name: "wages in the margin", table: month + " / ,,A1,a,1000,1/11/2026,wages", sum: 6200},
 		{name: "unlisted deposit", mapping: listed, table: month + " / ,,A1,a,1000,9/10/2026,Bareinzahlung",
 			doubts: "cash-kinds", settled: " / cash: {in: [cash, Bareinzahlung]}", sum: 7200, score: "0.500000"},
@@ -78,12 +79,14 @@ func TestWrongSumsAndTheirLookalikes(t *testing.T) {
 			sum: 6210},
 		{name: "pseudonyms", table: month + " / deadbeef,a,fa7e0bad,a,5,9/10/2026,sct", sum: 6205},
 		{name: "a till", mapping: listed, table: month + " / TILL,a,A1,a,5,9/10/2026,cash", sum: 6205},
-		{name: "names", table: fullHeader + " / alice,a,bob,b,5,9/10/2026,sct / shop1,a,bob,b,5,9/10/2026,sct", sum: 10},
+		{name: "names", sum: 10,
+			table: fullHeader + " / alice,a,bob,b,5,9/10/2026,sct / shop1,a,bob,b,5,9/10/2026,sct"},
 
 		{name: "a day twice", table: month + everyDay(15, 15, 20), doubts: "identical-rows"},
 		{name: "a day five times", table: month + strings.Repeat(everyDay(15, 15, 20), 4), doubts: "identical-rows"},
 		{name: "half a day twice", table: month + everyDay(15, 15, 10), doubts: "identical-rows"},
-		{name: "a small day twice", table: fullHeader + everyDay(1, 31, 5) + everyDay(9, 9, 5), doubts: "identical-rows"},
+		{name: "a small day twice", table: fullHeader + everyDay(1, 31, 5) + everyDay(9, 9, 5),
+			doubts: "identical-rows"},
 		{name: "a quiet Sunday", table: fullHeader + everyDay(1, 30, 20) + strings.Repeat(everyDay(31, 31, 2), 2),
 			sum: 6040},
 		{name: "equal deposits", mapping: listed, table: month + strings.Repeat(" / ,,A1,a,900,9/10/2026,cash", 11),
@@ -245,19 +248,21 @@ func TestDraftDoesNotRunOnAGuess(t *testing.T) {
 
 func TestDraftListsWithdrawalsAsSuch(t *testing.T) {
 	const statement = "account,counterparty,amount,type / 1,2,5,wire / "
-	for table, want := range map[string]string{
-		statement + "1,,-9,ATM / 1,,-8,ATM":                                                     "{out: [ATM]}",
-		statement + "1,,-9,ATM / 1,,8,ATM":                                                      "{in: [ATM]}",
-		statement + "1,,-9,ATM / 1,,8,Cash":                                                     "{in: [Cash], out: [ATM]}",
-		"account,counterparty,amount,type,dc / 1,2,5,wire,C / 1,,9,ATM,D":                       "{out: [ATM]}",
-		"account,counterparty,debit,credit,type / 1,2,,5,wire / 1,,9,0.00,Cash":                 "{out: [Cash]}",
-		"account,amount,type / 1,5,wire / 1,-9,ATM":                                             "{out: [ATM]}",
-		"account,amount,type / 1,5,Cash deposit / 1,9,ATM WDL / 2,9,ATM WDL / 1,8,Cash advance": "{in: [Cash deposit], out: [ATM WDL, Cash advance]}",
-		"account,amount,type / 1,5,Cash deposit / 1,9,ATM":                                      "{in: [Cash deposit]}",
-		"payer,payee,amount,type / 1,2,5,wire / 1,,9,CASH DEP / 1,,9,CASH WDL":                  "{in: [CASH DEP], out: [CASH WDL]}",
-		"payer,payee,amount,type / 1,2,5,wire / 1,,9,Cash / ,1,9,ATM":                           "{in: [ATM], out: [Cash]}",
-		"payer,payee,amount,type / 1,2,5,wire / 1,,9,ATM":                                       "{out: [ATM]}",
+	for _, c := range [][2]string{
+		{statement + "1,,-9,ATM / 1,,-8,ATM", "{out: [ATM]}"},
+		{statement + "1,,-9,ATM / 1,,8,ATM", "{in: [ATM]}"},
+		{statement + "1,,-9,ATM / 1,,8,Cash", "{in: [Cash], out: [ATM]}"},
+		{"account,counterparty,amount,type,dc / 1,2,5,wire,C / 1,,9,ATM,D", "{out: [ATM]}"},
+		{"account,counterparty,debit,credit,type / 1,2,,5,wire / 1,,9,0.00,Cash", "{out: [Cash]}"},
+		{"account,amount,type / 1,5,wire / 1,-9,ATM", "{out: [ATM]}"},
+		{"account,amount,type / 1,5,Cash deposit / 1,9,ATM WDL / 2,9,ATM WDL / 1,8,Cash advance",
+			"{in: [Cash deposit], out: [ATM WDL, Cash advance]}"},
+		{"account,amount,type / 1,5,Cash deposit / 1,9,ATM", "{in: [Cash deposit]}"},
+		{"payer,payee,amount,type / 1,2,5,wire / 1,,9,CASH DEP / 1,,9,CASH WDL", "{in: [CASH DEP], out: [CASH WDL]}"},
+		{"payer,payee,amount,type / 1,2,5,wire / 1,,9,Cash / ,1,9,ATM", "{in: [ATM], out: [Cash]}"},
+		{"payer,payee,amount,type / 1,2,5,wire / 1,,9,ATM", "{out: [ATM]}"},
 	} {
+		table, want := c[0], c[1]
 		if draft := suggestFor(t, lines(table)).stdout; !strings.Contains(draft, "\ncash: "+want) {
 			t.Errorf("%s: want cash: %s in\n%s", table, want, draft)
 		}

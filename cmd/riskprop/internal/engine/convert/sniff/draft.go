@@ -53,7 +53,8 @@ func (d *draft) required(key string, c choice) *profile {
 	c = cmp.Or(c, choice{&profile{name: config.FillIn + " " + key}, "no column was recognised"}).take()
 	candidates := []string{scalar(c.name)}
 	for _, other := range d.columns {
-		isAlike := (c.mostly(cell.IsIBAN) && other.mostly(cell.IsIBAN)) || (c.mostly(isNumber) && other.mostly(isNumber))
+		isAlike := (c.mostly(cell.IsIBAN) && other.mostly(cell.IsIBAN)) ||
+			(c.mostly(isNumber) && other.mostly(isNumber))
 		if c.warning == byValuesAlone && !other.taken && isAlike {
 			candidates = append(candidates, scalar(other.name))
 		}

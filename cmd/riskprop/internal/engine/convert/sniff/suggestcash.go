@@ -10,7 +10,8 @@ import (
 )
 
 var (
-	isDeposit    = cell.Matcher(`(?i)deposit|[ _-]dep$|^(dep|cdpt|ein|cashin)$|[ _-]in$|einzahl|storting|versement|d[eé]p[oô]t`)
+	isDeposit = cell.Matcher(`(?i)deposit|[ _-]dep$|^(dep|cdpt|ein|cashin)$|[ _-]in$|` +
+		`einzahl|storting|versement|d[eé]p[oô]t`)
 	isPayout     = cell.Matcher(`(?i)^(w|wdl?|wdr|wth|cwdl|aus)$`)
 	namesMachine = cell.Matcher(`(?i)atm|automa`)
 	isCounter    = cell.Matcher(`^(counter|contract)(id|no|nr|number)?$`)
@@ -71,8 +72,8 @@ func outgoingRows(amount, debit, direction *profile, sides []*profile, statement
 	}
 }
 
-// onlyLeaves reports whether money leaves the account in every row of a kind whose name does not say
-// deposit. If the table shows no directions, only a cash machine is assumed to pay out.
+// onlyLeaves reports whether money leaves the account in every row of a kind whose name does not
+// say deposit. If the table shows no directions, only a cash machine is assumed to pay out.
 func (d *draft) onlyLeaves(kinds *profile, kind string) bool {
 	for row, text := range kinds.cells {
 		if text == kind && !d.isOutgoing(row) {
