@@ -44,11 +44,11 @@ func (l *league) follow(log, about string) *invocation {
 	return l.launch("alice", append(strings.Fields(found[1]), "--json")...)
 }
 
-// repeatRow appends the first payment of alice's export to it, which causes a warning that names
-// the new line.
-func (l *league) repeatRow(month string) {
+// addTinyAmount appends a payment to alice's export that is rounded to 0, which causes a warning
+// that names the new line.
+func (l *league) addTinyAmount(month string) {
 	name := "alice/exports/" + month + "/payments.csv"
-	l.write(name, l.read(name)+strings.SplitAfter(l.read(name), "\n")[1])
+	l.write(name, l.read(name)+month+"-02,,,"+accountOf("alice", 0)+",ALICNL2A,0.00001,cash\n")
 }
 
 // inCents returns alice's payments of month with their amounts multiplied by 100.
@@ -72,8 +72,8 @@ func TestLoggedWarningsCanBeReadLater(t *testing.T) {
 	l.serve()
 	l.export(history, 28, "alice")
 	l.export(month, 28, founders()...)
-	l.repeatRow(history)
-	l.repeatRow(month)
+	l.addTinyAmount(history)
+	l.addTinyAmount(month)
 	l.label("closed-account,reported," + month + "\n")
 	alice := l.start("alice", month, "--json-logs")
 	l.finish("run-"+month, append(l.startAll(month, "bob", "charlie"), alice)...)

@@ -257,6 +257,7 @@ func TestTrainingOnDecomposedIDs(t *testing.T) {
 	l.export(history, 28, "alice")
 	l.untilSession(history)
 	const stored = "alice/data/" + history + "/alice/"
+	l.asOfRelease10(history) // otherwise the change below would be repaired
 	respell(decomposed, stored+"accounts.csv", stored+"transactions.csv")
 	l.export(month, 28, "alice")
 	respell(decomposed, "alice/exports/"+month+"/payments.csv", "alice/exports/"+month+"/customers.csv")

@@ -205,7 +205,7 @@ func (l *league) export(month string, days int, banks ...string) {
 				if from == to {
 					payer, bic, kind = "", "", "cash"
 				}
-				row := fmt.Sprintf("%s-%02d,%s,%s,%s,%s,%d,%s\n", month, day+1, payer, bic,
+				row := fmt.Sprintf("%s-%02d,%s,%s,%s,%s,%d,%s\n", month, 1+max(day, day*28/days), payer, bic,
 					accountOf(to, day), bicOf(to), 500+random.IntN(500), kind)
 				if from == bank || to == bank {
 					payments += row

@@ -283,8 +283,10 @@ func TestAbsentBankWithSimilarName(t *testing.T) {
 // fails.
 func (l *league) spoilLocal(month string) (restore func()) {
 	name := "alice/data/" + month + "/alice/transactions.csv"
-	good := l.read(name)
-	l.write(name, strings.Repeat("no,such\ncolumns,here\n", len(good)/20+1)) // a shorter file would be rebuilt
+	// A changed file would be rebuilt, but one that is not regular is left for its reader to report.
+	clitest.Check(l.t, os.Link(l.path(name), l.path("good.csv")))
+	clitest.Check(l.t, os.Symlink(l.path("alice"), l.path("spoiled.csv")))
+	l.move("spoiled.csv", name)
 	l.label(accountOf("alice", 0) + ",cleared\n")
-	return func() { l.write(name, good) }
+	return func() { l.move("good.csv", name) }
 }

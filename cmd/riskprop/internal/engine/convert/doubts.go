@@ -2,7 +2,6 @@ package convert
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
@@ -87,14 +86,14 @@ func (n *network) findDoubts(banks []uint32) {
 // doubtMissingDays records a doubt if a week of the stated period has no payments, unless so few
 // payments could leave that gap by chance.
 func (n *network) doubtMissingDays() {
-	const week, chance = 7, 1e-12 // payments come in clusters, so the chance must be tiny
+	const week, manyRows = 7, 30
 	w := &n.journal.window
 	if w.Start.IsZero() || w.End.IsZero() {
 		return
 	}
 	gap := n.journal.longestGap(cell.Span{First: w.start, Last: w.end, Set: true}, week)
-	share := float64(gap.Last-gap.First+1) / float64(w.end-w.start+1)
-	if gap.Set && math.Pow(1-share, float64(n.journal.totals.outcomes[outcomeKept].rows)) < chance {
+	expected := n.journal.totals.outcomes[outcomeKept].rows * int(gap.Last-gap.First+1) / int(w.end-w.start+1)
+	if gap.Set && expected >= manyRows {
 		n.doubt(config.MissingDays, "a week or more of the period has no payments", fmt.Sprintf(
 			"%s to %s; export all payments %s", w.format(gap.First), w.format(gap.Last), n.describeWindow()))
 	}

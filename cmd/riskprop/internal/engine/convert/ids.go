@@ -28,7 +28,7 @@ func (n *network) doubtIDs(banks []uint32) {
 	if banks == nil { // earlier problems left the accounts incomplete
 		return
 	}
-	if ids := n.placeholderIDs(isMember); ids != nil {
+	if ids := n.placeholderIDs(isMember, banks); ids != nil {
 		n.doubt(config.PlaceholderIDs, "ids of members' accounts look like placeholders, so customers may be merged",
 			ledger.QuoteAll(ids)+"; list them under missing")
 	}
@@ -38,8 +38,8 @@ func (n *network) doubtIDs(banks []uint32) {
 
 // placeholderIDs returns the ids of members' accounts in payments that seem to stand for unknown
 // accounts: a filler such as 0000000000, or a word among numbered ids. An account in a customer
-// list is real.
-func (n *network) placeholderIDs(isMember []bool) (ids []string) {
+// list is real, so it judges words only at the given banks, which get a folder.
+func (n *network) placeholderIDs(isMember []bool, banks []uint32) (ids []string) {
 	candidates := make(map[uint32]bool)
 	wordy := make(map[int]bool)     // lengths of the numbered ids that consist mostly of letters
 	series := make(map[string]bool) // the ids next to a filler in a series, without their last digit
@@ -54,7 +54,8 @@ func (n *network) placeholderIDs(isMember []bool) (ids []string) {
 		} else {
 			numbered++
 		}
-		if !n.accounts.isListed(i) && (digits == 0 || cell.IsFiller(a.id)) {
+		isWord := digits == 0 && slices.Contains(banks, a.bank)
+		if (isWord || cell.IsFiller(a.id)) && !n.accounts.isListed(i) {
 			candidates[i] = true
 		} else if stem := a.id[:len(a.id)-1]; digits == len(a.id) && strings.Trim(stem, "9") == "" {
 			series[stem] = true

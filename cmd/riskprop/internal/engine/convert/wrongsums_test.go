@@ -72,6 +72,7 @@ func TestWrongSumsAndTheirLookalikes(t *testing.T) {
 			doubts: "placeholder-ids", settled: " / missing: [0000000000]", sum: 6205},
 		{name: "word", table: month + " / WITHHELD,a,A1,a,5,9/10/2026,sct",
 			doubts: "placeholder-ids", settled: " / missing: [WITHHELD]", sum: 6205},
+		{name: "a word at another member", table: month + " / TREASURY,b,A1,a,5,9/10/2026,sct", sum: 6205},
 		{name: "nines at a member", table: month + " / A1,a,9999-9999,b,5,9/10/2026,sct",
 			doubts: "placeholder-ids", settled: " / missing: [9999-9999]", sum: 6200},
 		{name: "zeros at an outside bank", table: month + " / 0000000000,z,A1,a,5,9/10/2026,sct", sum: 6205},
