@@ -12,6 +12,9 @@ import (
 	"riskprop/party/parallel"
 )
 
+// maxHashes limits the entries of a table that only serves to find faults.
+const maxHashes = 1 << 20
+
 // mirrors finds the kinds whose rows mostly mirror an earlier payment. It keeps the rows itself,
 // since the journal adds up their amounts. Beyond maxHashes rows it keeps a sample, which has a
 // payment exactly if it has the rows that mirror it.

@@ -12,11 +12,11 @@ import (
 
 // Limits on the memory used to detect repeated rows.
 const (
-	maxHashes  = 1 << 20
-	maxPending = 1 << 17
+	maxDistinct = 1 << 18
+	maxPending  = 1 << 17
 )
 
-// repeats detects payments with the same accounts, day, direction and amount. Beyond maxHashes
+// repeats detects payments with the same accounts, day, direction and amount. Beyond maxDistinct
 // distinct payments it checks only a sample, which still reveals a day or file exported twice. Rows
 // are queued in shards that fit in a CPU cache and are checked concurrently.
 type repeats struct {
@@ -63,7 +63,7 @@ func (r *repeats) add(row *cursor, p payment, checksum uint64) {
 }
 
 // check counts the repeats among the pending rows. It halves the sampling rate if more than
-// maxHashes hashes are stored.
+// maxDistinct hashes are stored.
 func (r *repeats) check() {
 	parallel.For(len(r.shards), func(i int) { r.shards[i].check(r.mask, &r.lines) })
 	r.pending = 0
@@ -71,7 +71,7 @@ func (r *repeats) check() {
 	for _, s := range r.shards {
 		distinct += len(s.seen)
 	}
-	if distinct > maxHashes {
+	if distinct > maxDistinct {
 		r.mask = r.mask<<1 | 1
 	}
 }
