@@ -232,7 +232,7 @@ func (j *job) outputFiles(s *learn.Scoring) ([]disk.File, error) {
 	for _, e := range entries {
 		if e.Name() == store.TotalsFile || e.Name() == store.AdjacentFile {
 			var data []byte
-			if e.Name() == store.TotalsFile {
+			if e.Name() == store.TotalsFile && store.ReadTotals(string(j.Data)).Written.Hashes != nil {
 				data, err = store.SealedTotals(string(j.Data), accounts)
 			} else {
 				data, err = disk.ReadText(filepath.Join(string(j.Data), e.Name()))
