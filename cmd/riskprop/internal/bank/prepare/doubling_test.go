@@ -57,7 +57,7 @@ func TestAlarmAboutTwoFilesWithTheSamePayments(t *testing.T) {
 		a, b    table
 		sources string
 		want    bool
-		warns   bool // no alarm, but a warning about identical rows
+		repeats bool // not this alarm, but the finding identical-rows
 	}{
 		"identical":            {want: true},
 		"in cents":             {b: table{amount: 495}, want: true},
@@ -68,8 +68,8 @@ func TestAlarmAboutTwoFilesWithTheSamePayments(t *testing.T) {
 		"just under a quarter": {b: table{amount: 1, keep: first(30)}},
 		"repeats within files, and one day in both": {a: table{copies: 1, keep: first(50)},
 			b: table{copies: 1, keep: func(i int) bool { return i >= 45 }}},
-		"part of each day":     {b: table{keep: func(i int) bool { return i%5 < 3 }}, warns: true},
-		"twice in one file":    {a: table{copies: 1}, b: table{back: true}, warns: true},
+		"part of each day":     {b: table{keep: func(i int) bool { return i%5 < 3 }}, repeats: true},
+		"twice in one file":    {a: table{copies: 1}, b: table{back: true}, repeats: true},
 		"merged by ids":        {a: table{id: "T"}, b: table{id: "T"}},
 		"distinguished by ids": {a: table{id: "T"}, b: table{id: "U"}},
 		"split by day":         {a: table{keep: first(50)}, b: table{keep: func(i int) bool { return i >= 50 }}},
@@ -101,9 +101,9 @@ func TestAlarmAboutTwoFilesWithTheSamePayments(t *testing.T) {
 				if c.want && !slices.ContainsFunc(reply.Warnings.Texts(), named) {
 					t.Errorf("%s: no warning names the files: %q", month, reply.Warnings)
 				}
-				identical := func(warning string) bool { return strings.Contains(warning, "rows identical") }
-				if c.warns && !slices.ContainsFunc(reply.Warnings.Texts(), identical) {
-					t.Errorf("%s: no warning about identical rows: %q", month, reply.Warnings)
+				identical := func(warning string) bool { return strings.Contains(warning, "[identical-rows]") }
+				if c.repeats && !slices.ContainsFunc(reply.Warnings.Texts(), identical) {
+					t.Errorf("%s: no finding about identical rows: %q", month, reply.Warnings)
 				}
 				previous = filepath.Join(dir, month, "bob")
 			}

@@ -48,6 +48,7 @@ func prepareMonth(t *testing.T, month time.Month, entries []entry, out, previous
 	t.Helper()
 	first := time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC)
 	write(t, "map.yaml", lines("version: 1 / banks: {A1: a, B1: b, C1: c} / cash: {in: [cash]} / skip: {k: void} / "+
+		"dismiss: [missing-days] / "+ // so that the comparison is reached
 		"transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, "+
 		"amount: x, time: d, kind: k} / "+
 		"time: {layout: YYYY-MM-DD, period: month, start: "+first.Format(time.DateOnly)+

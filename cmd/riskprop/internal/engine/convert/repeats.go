@@ -139,14 +139,14 @@ func (r *repeats) finish() (twice tally) {
 // repeats to be real, or else "". If withinFiles is set, it ignores repeats of an earlier file.
 func (r *repeats) firstCopy(withinFiles bool) string {
 	all := slices.DeleteFunc(slices.Clone(r.recurring), func(row hashedRow) bool {
-		return withinFiles && r.lines.file(row.line) != r.lines.file(row.again)
+		return withinFiles && r.isAcrossFiles(row)
 	})
 	byDay := make(map[cell.Day][]hashedRow)
 	for _, row := range all {
 		byDay[row.day] = append(byDay[row.day], row)
 	}
 	for _, row := range all {
-		if areCopies(byDay[row.day], r.distinct[row.day], 5) {
+		if r.areCopies(byDay[row.day], r.distinct[row.day], 5) {
 			return r.lines.place(row.again)
 		}
 		delete(byDay, row.day)
@@ -155,7 +155,7 @@ func (r *repeats) firstCopy(withinFiles bool) string {
 	for _, count := range r.distinct {
 		distinct += count
 	}
-	if areCopies(all, distinct, 2) {
+	if r.areCopies(all, distinct, 2) {
 		return r.lines.place(all[0].again)
 	}
 	return ""
@@ -163,12 +163,21 @@ func (r *repeats) firstCopy(withinFiles bool) string {
 
 // areCopies reports whether too many of the distinct payments recur: a third, so that a quarter of
 // the rows are repeats, between ten pairs of accounts; or all, between fewestPairs. A few customers
-// may well repeat their payments, and that may be laundering.
-func areCopies(recurring []hashedRow, distinct, fewestPairs int) bool {
-	pairs := make(map[uint32]bool)
+// may well repeat their payments, and that may be laundering. They would not do so in another file,
+// where a pair therefore counts once for each day.
+func (r *repeats) areCopies(recurring []hashedRow, distinct, fewestPairs int) bool {
+	pairs := make(map[hashedRow]bool)
 	for _, row := range recurring {
-		pairs[row.pair] = true
+		key := hashedRow{pair: row.pair}
+		if r.isAcrossFiles(row) {
+			key.day = row.day
+		}
+		pairs[key] = true
 	}
 	isThird, isAll := 3*len(recurring) >= distinct, len(recurring) == distinct
 	return (isThird && len(pairs) >= 10) || (isAll && len(pairs) >= fewestPairs)
+}
+
+func (r *repeats) isAcrossFiles(row hashedRow) bool {
+	return r.lines.file(row.line) != r.lines.file(row.again)
 }

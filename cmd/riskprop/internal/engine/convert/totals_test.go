@@ -122,6 +122,7 @@ func TestTotalsOfRandomExports(t *testing.T) {
 				pick("29.9.26", "1.10.26", "3.10.26", "2.11.26"), pick("", "", "r", "void", "cash", "atm"))
 		}
 		mapping := pick(statement, totalsMap+" / negative: reversal") + " / ignore: {kind: '*'}" // rows mirror by chance
+		mapping += " / dismiss: [missing-days, identical-rows, cash-kinds]"
 		prepare(t, lines(mapping), table).wantSuccess(t)
 		got := checkKept(t, "out/a")
 		if got.Rows["read"] != 201 || got.Money["read"].String() != fmt.Sprint(size, ".0000") ||
