@@ -182,6 +182,7 @@ func TestSecondSheet(t *testing.T) {
 		{"More", "sheet: Sheet1", [][]any{{nil, "A4", 7, "cash"}}, true},
 		{"Sheet1 (2)", "sheet: Sheet1", [][]any{header, {"A3", "A4", 7}}, true},
 		{"Sheet2", "sheet: Sheet1", [][]any{header, {"A3", "A4", 7}}, true},
+		{"Sheet1 continued", "sheet: Sheet1", [][]any{header, {"A3", "A4", 7}}, true},
 		{"Last month", "sheet: Sheet1", [][]any{header, {"A3", "A4", 7}}, false},
 		{"Legend", "", [][]any{{"Column", "Meaning", "Example", "Note"}, {"f", "the payer", "A1", "text"}}, false},
 		{"Codes", "", [][]any{{101, "transfer", "SEPA", "in euros"}, {102, "cash", "counter", "any"}}, false},

@@ -123,12 +123,13 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 
 // mayContinueOn reports whether another sheet, which begins with row, seems to continue the table.
 // Either row resembles one of the table's first rows, with digits in the same cells, or it is the
-// same header on a sheet whose name differs only in a number. Under another name, the user has
-// chosen between two tables.
+// same header on a sheet whose name differs only in a number or a suffix. Under another name, the
+// user has chosen between two tables.
 func (t *Table) mayContinueOn(sheet string, row []string) bool {
 	if !tabular.LooksLikeData(row) {
 		stem := func(name string) string { return strings.TrimRight(name, "0123456789 ()-_.") }
-		return stem(sheet) == stem(t.Sheet) && slices.EqualFunc(row, t.Reader.Header, strings.EqualFold)
+		isSequel := stem(sheet) == stem(t.Sheet) || strings.HasPrefix(sheet, t.Sheet)
+		return isSequel && slices.EqualFunc(row, t.Reader.Header, strings.EqualFold)
 	}
 	const digits, sample = "0123456789", 20
 	return slices.ContainsFunc(t.Reader.Peek(sample), func(own []string) bool {
