@@ -49,9 +49,11 @@ func (b *Builder) Close() {
 // to months.
 func (b *Builder) Build(ctx context.Context, next step.Step, training Training, late bool) error {
 	clear(b.unprepared)
-	mapping, err := config.LoadMap(b.Config.Monthly.Mapping)
-	if err == nil && next.Kind == step.Prepare && mapping.CheckLines() != nil && !b.hasSent(next.Inputs) {
-		return mapping.CheckLines()
+	if next.Kind == step.Prepare {
+		mapping, err := config.LoadMap(b.Config.Monthly.Mapping) // the conversion reports an invalid one
+		if err == nil && mapping.CheckLines() != nil && !b.hasSent(next.Inputs) {
+			return mapping.CheckLines()
+		}
 	}
 	return b.build(ctx, b.Month, next, b.newScorer(training, late))
 }

@@ -126,8 +126,9 @@ func prepareAndRun(t *testing.T, random *rand.Rand) bool {
 	table, ids := randomExport(random)
 	writeCSV(t, path("payments.csv"), table)
 	mapping := clitest.MustRun(t, "prepare", "--suggest", path("payments.csv"))
-	mapping += "dismiss: [placeholder-ids, split-ids, cash-kinds]\n" // the awkward ids and kinds are real
-	if random.IntN(3) == 0 {                                         // as if the draft's sample had missed the banks' spellings
+	// The awkward ids and kinds are real.
+	mapping += "dismiss: [placeholder-ids, split-ids, cash-kinds]\n"
+	if random.IntN(3) == 0 { // as if the draft's sample had missed the banks' spellings
 		mapping = regexp.MustCompile(`(?m)^banks:.*\n(  .*\n)*`).ReplaceAllString(mapping, "")
 	}
 	if random.IntN(4) == 0 {

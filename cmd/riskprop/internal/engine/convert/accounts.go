@@ -156,7 +156,7 @@ func (t *accountTable) involves(p payment, bank uint32) bool {
 // returns the index of the first. If there are no lists, count is 0.
 func (t *accountTable) unlisted(banks []uint32) (count int, first uint32) {
 	for i, a := range t.all {
-		if _, there := t.listed[i]; there || len(t.listed) == 0 || !slices.Contains(banks, a.bank) {
+		if t.isListed(i) || len(t.listed) == 0 || !slices.Contains(banks, a.bank) {
 			continue
 		}
 		count++

@@ -178,7 +178,7 @@ func (n *network) chooseBanks(count int, p *ledger.Problems) []uint32 {
 	n.checkSpan(p)
 	if n.needsListedScores() {
 		for i, a := range n.accounts.all {
-			if _, listed := n.accounts.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
+			if chosen[a.bank] && a.cash+a.income > 0 && !n.accounts.isListed(i) {
 				p.Addf("account %s of bank %s receives money on line %d but is not in any accounts table: "+
 					"list every account, or pass a list of only some accounts as --scores FILE",
 					ledger.Quote(a.id), ledger.Quote(n.banks.names[a.bank]), a.line)

@@ -13,11 +13,11 @@ func (n *network) mergeTwins(problems *ledger.Problems) {
 	var moved []uint32
 	for from, a := range t.all {
 		upper := cell.CanonicalID(a.id)
-		if upper == a.id || n.banks.standIn[a.bank] {
+		if upper == a.id || n.banks.standIn[a.bank] || !n.mustMerge(a.bank) {
 			continue
 		}
 		to := t.known.get(n.banks.respelled(a, upper))
-		if to == 0 || !n.mustMerge(from) || !n.mustMerge(to) {
+		if to == 0 {
 			continue
 		}
 		pair := ledger.Quote(a.id) + " and " + ledger.Quote(upper)
@@ -47,11 +47,11 @@ func (n *network) mergeTwins(problems *ledger.Problems) {
 	}
 }
 
-// mustMerge reports whether the converter has to merge account i with a twin. In a pooled file it
-// always does, since twins can be at different synthetic banks. In one bank's export it does so
-// only for rows of accounts.csv, where a party refuses twins. A party merges the other twins
-// itself. Merging them here could change how payments are summed and netted, and monthly can
-// recover a stored month only if the export yields the same data again.
-func (n *network) mustMerge(i uint32) bool {
-	return n.banks.own == "" || n.banks.names[n.accounts.list[i].bank] == n.banks.own
+// mustMerge reports whether the converter has to merge twins at bank. In a pooled file it always
+// does, since twins can be at different synthetic banks. In one bank's export it does so only at
+// that bank, since a party refuses twins in accounts.csv. A party merges the other twins itself.
+// Merging them here could change how payments are summed and netted, and monthly can recover a
+// stored month only if the export yields the same data again.
+func (n *network) mustMerge(bank uint32) bool {
+	return n.banks.own == "" || n.banks.names[bank] == n.banks.own
 }

@@ -52,12 +52,8 @@ func (d *draft) column(key string, c choice) *profile {
 func (d *draft) required(key string, c choice) *profile {
 	c = cmp.Or(c, choice{&profile{name: config.FillIn + " " + key}, "no column was recognised"}).take()
 	candidates := []string{scalar(c.name)}
-	for _, other := range d.columns {
-		isAlike := (c.mostly(cell.IsIBAN) && other.mostly(cell.IsIBAN)) ||
-			(c.mostly(isNumber) && other.mostly(isNumber))
-		if c.warning == byValuesAlone && !other.taken && isAlike {
-			candidates = append(candidates, scalar(other.name))
-		}
+	if c.warning == byValuesAlone {
+		candidates = append(candidates, d.rivalsOf(c.profile)...)
 	}
 	if c.warning == unordered || len(candidates) > 1 {
 		c.key = key
@@ -65,6 +61,17 @@ func (d *draft) required(key string, c choice) *profile {
 		return c.profile
 	}
 	return d.column(key, c)
+}
+
+// rivalsOf returns the names of the unreserved columns that have IBANs or numbers, as c does.
+func (d *draft) rivalsOf(c *profile) (names []string) {
+	hasIBANs, hasNumbers := c.mostly(cell.IsIBAN), c.mostly(isNumber)
+	for _, other := range d.columns {
+		if !other.taken && ((hasIBANs && other.mostly(cell.IsIBAN)) || (hasNumbers && other.mostly(isNumber))) {
+			names = append(names, scalar(other.name))
+		}
+	}
+	return names
 }
 
 // Warnings about a column that can keep it out of the draft.

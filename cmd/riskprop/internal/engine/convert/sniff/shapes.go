@@ -102,21 +102,6 @@ func (all *Detectors) For(header []string, fields []int, isBlank func(string) bo
 	return d
 }
 
-// Fields returns the indexes of the fields that the table reader should decode so that d can
-// examine them.
-func (d *Detector) Fields() []int {
-	fields := slices.Clone(d.references)
-	for _, a := range d.alternatives {
-		fields = append(fields, a.field)
-	}
-	for _, m := range d.markers {
-		if m.name != otherName || d.header[m.field] == "type" { // the Maxwell tool names its operation column "type"
-			fields = append(fields, m.field)
-		}
-	}
-	return fields
-}
-
 // Add examines row for evidence of shapes.
 func (d *Detector) Add(row *Row) {
 	d.markers = slices.DeleteFunc(d.markers, func(m *changeMarker) bool { return !m.add(d, row) })
