@@ -212,7 +212,7 @@ func checkJointDetection(t *testing.T, bank, folder string) {
 	r, err := analysis.Read(filepath.Join(folder, "data", bank), filepath.Join(folder, "scores", "trial"))
 	clitest.Check(t, err)
 	launderers := exampledata.TrialMonth("2026-01").Launderers[bank]
-	for _, c := range r.Cases() {
+	for _, c := range analysis.NewReport(r, analysis.Options{}).Cases() {
 		if first := c.Alerts[0]; first.RankAlone > 50 && slices.Contains(launderers, first.ID) {
 			return
 		}

@@ -13,7 +13,7 @@ type row struct{ Name, Value string }
 
 // rowCounts returns a table of how much input data was included, and how much was excluded for each
 // reason.
-func (r *Result) rowCounts() []row {
+func (r renderer) rowCounts() []row {
 	left := r.Run.LeftOut
 	list := []row{
 		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
@@ -53,7 +53,7 @@ func (r *Result) rowCounts() []row {
 
 // idle counts, for each period, the accounts to which no risk propagates from other accounts. It
 // returns the count as text, or a range such as "3 to 7" if the periods differ.
-func (r *Result) idle() string {
+func (r renderer) idle() string {
 	n := r.network
 	idle := slices.Repeat([]int{len(r.Accounts)}, r.Run.Periods)
 	parallel.For(len(idle), func(period int) {
@@ -83,7 +83,7 @@ func (r *Result) idle() string {
 
 // revealed returns a histogram of how many accounts at other banks contribute to each joint score.
 // A score with few contributors may reveal information about those accounts.
-func (r *Result) revealed() []row {
+func (r renderer) revealed() []row {
 	var counts [5]int
 	for _, a := range r.Accounts {
 		if !a.Local {
@@ -98,7 +98,7 @@ func (r *Result) revealed() []row {
 }
 
 // settings returns a table of the run's parameters for the bank's model inventory.
-func (r *Result) settings() []row {
+func (r renderer) settings() []row {
 	run := r.Run
 	rules := "reference"
 	if run.Rules.OwnFunds {
@@ -118,7 +118,7 @@ func (r *Result) settings() []row {
 	if !run.Rules.MinAmount.IsZero() {
 		list = append(list, row{"Minimum amount of an edge", run.Rules.MinAmount.String()})
 	}
-	if p := r.previous; p != nil && p.Run.Rules.HubLimit != run.Rules.HubLimit {
+	if p := r.history.previous; p != nil && p.Run.Rules.HubLimit != run.Rules.HubLimit {
 		list = append(list, row{"Hub limit", run.hubLimit() + "; the previous run had " + p.Run.hubLimit()})
 	} else if run.Rules.HubLimit > 0 {
 		list = append(list, row{"Hub limit", run.hubLimit()})

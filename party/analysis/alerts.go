@@ -61,7 +61,7 @@ type Entry struct {
 	Case         int    // case number; 0 if the account is not an alert
 
 	// LocalOnly marks an alert that was selected by the bank's local ranking but not by the joint
-	// ranking, as recorded by [Result.Freeze].
+	// ranking, as recorded by [Options.Freeze].
 	LocalOnly bool
 	// ClearedEarlier marks an open alert whose account was cleared for an earlier month, or before
 	// it was an alert of this one. It holds the date of that clearance, or "undated".
@@ -94,23 +94,23 @@ func (a Account) effectiveScore() float64 {
 }
 
 // entry returns the Entry for a, with its outcome or label and its previous rank.
-func (r *Result) entry(a Account) Entry {
-	e := Entry{Account: a, Status: Status(r.Labels.Outcomes[a.ID]), PreviousRank: r.previous.of(a.ID).rank}
+func (r *Report) entry(a Account) Entry {
+	e := Entry{Account: a, Status: Status(r.labels.Outcomes[a.ID]), PreviousRank: r.history.previous.of(a.ID).rank}
 	if e.Status == "" {
-		e.Label = cmp.Or(r.Labels.ByID[a.ID], r.Labels.Words[a.ID])
+		e.Label = cmp.Or(r.labels.ByID[a.ID], r.labels.Words[a.ID])
 	}
 	return e
 }
 
 // alert is like entry, but also sets the status fields that apply to an alert.
-func (r *Result) alert(a Account) Entry {
+func (r *Report) alert(a Account) Entry {
 	e := r.entry(a)
 	if e.Status == StatusCleared {
 		e.ClearedEarlier = r.earlierOutcome(a.ID)
 	}
 	switch {
 	case e.Status != "" && e.ClearedEarlier == "":
-	case r.previous.of(a.ID).alert:
+	case r.history.previous.of(a.ID).alert:
 		e.Status = StatusRepeated
 	default:
 		e.Status = StatusNew
@@ -158,10 +158,10 @@ func (s selection) OpenAtOne() int {
 // alerts selects the alerts. Accounts that have an outcome or start at 1 do not count towards the
 // limit on open alerts. They can rank first month after month, and would otherwise fill the list.
 // Only the strict Limits.Alerts also covers alerts that were cleared earlier, since those are open.
-func (r *Result) alerts() selection {
-	s := selection{Most: cmp.Or(r.Limits.requestedAlerts(), topCount(len(r.Accounts))), MinTurnover: r.minTurnover()}
+func (r *Report) alerts() selection {
+	s := selection{Most: cmp.Or(r.limits.requestedAlerts(), topCount(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	highest, median := r.referenceScores()
-	if r.Limits.requestedAlerts() == 0 {
+	if r.limits.requestedAlerts() == 0 {
 		s.Least = r.Run.minAlertScore(len(r.Accounts), highest, median)
 	}
 	var open, known, again, decided int
@@ -172,13 +172,13 @@ func (r *Result) alerts() selection {
 		}
 		switch e := r.alert(a); {
 		case open == s.Most:
-			cleared := r.Labels.Outcomes[a.ID] == ledger.Cleared
+			cleared := r.labels.Outcomes[a.ID] == ledger.Cleared
 			if at, _ := r.ledger.Index(a.ID); !cleared && a.Turnover() >= s.MinTurnover {
 				s.Suspects = append(s.Suspects, at)
 			}
 		case a.Turnover() < s.MinTurnover:
 			s.Small++
-		case e.ClearedEarlier != "" && r.Limits.Alerts == 0:
+		case e.ClearedEarlier != "" && r.limits.Alerts == 0:
 			if again < s.Most {
 				s.Alerts = append(s.Alerts, e)
 				again++
@@ -229,19 +229,19 @@ func (r *Result) referenceScores() (highest, median float64) {
 // Leaving them uninvestigated would bias comparisons in favour of the joint ranking, so it appends
 // any that are missing from s, subject to s.Most and s.MinTurnover. Nothing is appended if
 // Limits.Alerts is set, or if the run is a simulation without a month, such as the demo.
-func (r *Result) addLocalOnly(s *selection) {
-	by, missing := r.own.listedBy(), make(map[string]bool)
+func (r *Report) addLocalOnly(s *selection) {
+	by, missing := r.history.own.listedBy(), make(map[string]bool)
 	for i, e := range s.Alerts {
 		s.Alerts[i].LocalOnly = by[e.ID] == byLocal
 		delete(by, e.ID)
 	}
-	if r.Limits.Alerts != 0 || (r.Run.Consortium == "" && r.month() == "") {
+	if r.limits.Alerts != 0 || (r.Run.Consortium == "" && r.month() == "") {
 		return
 	}
 	open := 0
-	for _, id := range r.own.Local {
+	for _, id := range r.history.own.Local {
 		missing[id] = by[id] == byLocal && open < s.Most
-		if r.Labels.Outcomes[id] == "" {
+		if r.labels.Outcomes[id] == "" {
 			open++
 		}
 	}
@@ -270,9 +270,9 @@ func (r Run) minAlertScore(accounts int, highest, median float64) float64 {
 	return least
 }
 
-func (r *Result) minTurnover() float64 {
-	if r.Limits.MinTurnover != nil {
-		return *r.Limits.MinTurnover
+func (r *Report) minTurnover() float64 {
+	if r.limits.MinTurnover != nil {
+		return *r.limits.MinTurnover
 	}
 	active := make([]float64, 0, len(r.Accounts))
 	for _, a := range r.Accounts {

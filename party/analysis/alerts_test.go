@@ -13,7 +13,7 @@ import (
 
 // withSuspects returns a joint result with 40 ordinary accounts, twelve leads named l00 to l11 in
 // rank order, and the given number of suspects, which start at 1 and rank above the leads.
-func withSuspects(t *testing.T, rules ledger.Rules, suspects int) *Result {
+func withSuspects(t *testing.T, rules ledger.Rules, suspects int) *Report {
 	t.Helper()
 	var accounts strings.Builder
 	var scores []ledger.Score
@@ -32,7 +32,7 @@ func withSuspects(t *testing.T, rules ledger.Rules, suspects int) *Result {
 	}
 	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1, Rules: rules,
 		Parameters: map[string]string{"covers": "2026-11"}}
-	return newResult(run, read(t, rules.Itemized(), accounts.String(), ""), scores)
+	return Draft(newResult(run, read(t, rules.Itemized(), accounts.String(), ""), scores))
 }
 
 // However many accounts start at 1, the other alerts and their threshold stay the same, and their
@@ -59,8 +59,9 @@ func TestAccountsStartingAtOneAreCountedSeparately(t *testing.T) {
 				t.Errorf("%d suspects: cases %q above %v, want %q above %v", suspects, got, r.alerts().Least, want, least)
 			}
 			isSuspect := func(id string) bool { return id[0] == 's' }
-			if len(r.own.Joint) != 10 || slices.ContainsFunc(slices.Concat(r.own.Joint, r.own.Local), isSuspect) {
-				t.Errorf("%d suspects: the rankings %q and %q are compared", suspects, r.own.Joint, r.own.Local)
+			own := r.history.own
+			if len(own.Joint) != 10 || slices.ContainsFunc(slices.Concat(own.Joint, own.Local), isSuspect) {
+				t.Errorf("%d suspects: the rankings %q and %q are compared", suspects, own.Joint, own.Local)
 			}
 		}
 	}
@@ -85,7 +86,7 @@ func TestInferredAlertsCountAccountsStartingAtOneSeparately(t *testing.T) {
 func TestReportMarksAccountsStartingAtOne(t *testing.T) {
 	l := read(t, ledgertest.Rules().Itemized(), "alerted,1,\nfaded,1,\nlead,0,\n",
 		"alerted,here,lead,here,9000,0,\nfaded,here,lead,here,10,0,\nwages,there,faded,here,90000,0,\n")
-	r := Alone(l, banks, []float64{0.9})
+	r := Draft(Alone(l, banks, []float64{0.9}))
 	page := string(r.html())
 	pagetest.Check(t, []byte(page))
 	if c := r.Cases(); len(c) != 1 || len(c[0].Alerts) != 2 || c[0].Alerts[0].ID != "lead" {

@@ -25,7 +25,7 @@ func TestClosedAccountsKeepLocalScores(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		baseline := Alone(r.ledger, r.Run.Banks, r.Run.Delta)
+		baseline := Draft(Alone(r.ledger, r.Run.Banks, r.Run.Delta))
 		for _, a := range r.Accounts {
 			if min(a.Self, a.OwnBank, a.OtherBanks) < 0 || !(math.Abs(a.Self+a.OwnBank+a.OtherBanks-a.Final) <= 1e-13) {
 				t.Errorf("%s: parts of %+v", method, a)
@@ -68,7 +68,7 @@ func TestReleasedScores(t *testing.T) {
 	}
 	scores := plain.Closed(l, plain.Options{Delta: p.Deltas(), Periods: 1})
 	scores[0], scores[1] = l.Rules.Score(l.Accounts[0], 0.1+2e-7), l.Rules.Score(l.Accounts[1], 0.1-2e-7)
-	r := Joint(m, banks, l, l.Unmatched(), scores)
+	r := Draft(Joint(m, banks, l, l.Unmatched(), scores))
 	for _, a := range r.Accounts {
 		if a.OtherBanks != 0 || a.Self != a.Final || r.work().entry(r, a).Status != StatusNew {
 			t.Errorf("%+v", r.work().entry(r, a))

@@ -43,7 +43,7 @@ type lead struct {
 func (l *lead) value() float64 { return quantize(l.risk / math.Sqrt(l.weight)) }
 
 // leads returns the accounts at other banks that are worth an enquiry, the most promising first.
-func (r *Result) leads(alerts map[string]Entry) []*lead {
+func (r *Report) leads(alerts map[string]Entry) []*lead {
 	b := r.book()
 	candidates := make(map[uint32]*lead)
 	for _, a := range alerts {
@@ -70,22 +70,22 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 	list := slices.SortedFunc(maps.Values(candidates), func(a, b *lead) int {
 		return cmp.Or(cmp.Compare(b.value(), a.value()), a.Compare(b.Endpoint))
 	})
-	if r.Limits.Ask == 0 {
+	if r.limits.Ask == 0 {
 		list = slices.DeleteFunc(list, func(l *lead) bool { return l.value() < weakLead*list[0].value() })
 	}
-	return list[:min(len(list), cmp.Or(r.Limits.Ask, defaultAsk))]
+	return list[:min(len(list), cmp.Or(r.limits.Ask, defaultAsk))]
 }
 
 // risks returns our accounts' scores, indexed by account number, and their mean over accounts with
 // payments. Cleared and inactive accounts score 0.
-func (r *Result) risks() (scores []float64, mean float64) {
+func (r *Report) risks() (scores []float64, mean float64) {
 	b, active := r.book(), 0.0
 	scores = make([]float64, len(b.accounts))
 	for account, a := range b.accounts {
 		if a == nil || !b.active(uint32(account)) {
 			continue
 		}
-		if r.Labels.Outcomes[a.ID] != ledger.Cleared {
+		if r.labels.Outcomes[a.ID] != ledger.Cleared {
 			scores[account] = a.effectiveScore()
 		}
 		mean += scores[account]
@@ -136,7 +136,7 @@ func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]boo
 // mainParties returns the largest payer and payee of c at other banks, or zero values if there are
 // none. It ignores cleared alerts, small amounts, widely used accounts, and businesses that have
 // similar payments with many customers.
-func (r *Result) mainParties(c *Case, contacts []Contact) (payer, payee ledger.Endpoint) {
+func (r *Report) mainParties(c *Case, contacts []Contact) (payer, payee ledger.Endpoint) {
 	b := r.book()
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
 	least := math.Inf(1)

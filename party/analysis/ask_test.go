@@ -88,7 +88,7 @@ func TestLeadLimit(t *testing.T) {
 	}
 	for limit, length := range map[int]int{0: 50, 3: 3, 60: 60, 99: 70} {
 		r := b.alone(t)
-		r.Limits.Ask = limit
+		r.Limits().Ask = limit
 		leads := checkLeads(t, b, publish(t, r))
 		if len(leads) != length {
 			t.Errorf("the limit %d gives %d accounts, want %d", limit, len(leads), length)
@@ -130,7 +130,7 @@ func TestLeadSelection(t *testing.T) {
 		50: {elsewhere("herder"), elsewhere("dealer"), elsewhere("weak")},
 	} {
 		r := b.alone(t)
-		r.Limits = analysis.Limits{Ask: limit, Alerts: 5, MinTurnover: new(0.0)}
+		*r.Limits() = analysis.Limits{Ask: limit, Alerts: 5, MinTurnover: new(0.0)}
 		if got := checkLeads(t, b, publish(t, r)); !slices.Equal(got, want) {
 			t.Errorf("limit %d: %v, want %v", limit, got, want)
 		}

@@ -53,7 +53,7 @@ type Asked struct {
 // ReadRequest reads another bank's request from a CSV file and returns our accounts that it names,
 // sorted by ID. The result contains ranks and outcomes, so it is for internal use and must not be
 // sent as the reply.
-func (r *Result) ReadRequest(path string) ([]*Asked, error) {
+func (r Requests) ReadRequest(path string) ([]*Asked, error) {
 	rows, asked, err := r.readRequest(path)
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func byPair(rows []booking) map[pair][]booking {
 // reconcile compares a request's rows with our own bookings and records the findings in each Asked
 // value. If the date format is ambiguous, it reports a difference only if no interpretation
 // matches.
-func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][]booking) {
+func (r Requests) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][]booking) {
 	var listed []map[pair][]booking
 	all := dateInterpretations(rows)
 	for _, read := range all {
@@ -139,7 +139,7 @@ func withAspect(set []string, aspect string) []string {
 
 // monthBounds returns the day before the first month of our data and the day after the last month,
 // as numbered by businessDay. Both are NaN if the months are unknown.
-func (r *Result) monthBounds() (before, after float64) {
+func (r Requests) monthBounds() (before, after float64) {
 	var first, last ledger.Date
 	for _, row := range r.book().List {
 		if row.Date != 0 {
@@ -157,12 +157,12 @@ func (r *Result) monthBounds() (before, after float64) {
 
 // lookUp finds the account a.ID in the bank's data and fills in its status, rank, reasons, cases
 // and booked total. It returns the account's payments for the requested payer and payee pairs.
-func (r *Result) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
+func (r Requests) lookUp(a *Asked, asked map[pair]*Asked) (rows []booking) {
 	var e *Entry
 	named := r.endpoint(a.ID)
 	for _, id := range append(ledger.Spellings(a.ID), strings.ToUpper(a.ID), strings.ToLower(a.ID)) {
 		if p := pairOf(named, r.endpoint(id)); e == nil && p.from == p.to {
-			e = r.work().own(r, r.endpoint(id))
+			e = r.work().own(r.Report, r.endpoint(id))
 		}
 	}
 	if e == nil {

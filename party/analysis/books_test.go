@@ -279,10 +279,10 @@ func (b *books) ledger(t *testing.T, bank string, rules ledger.Rules) *ledger.Le
 
 // alone returns the result computed without other banks. Each final score is at least half the
 // initial score.
-func (b *books) alone(t *testing.T) *analysis.Result {
+func (b *books) alone(t *testing.T) *analysis.Report {
 	t.Helper()
-	r := analysis.Alone(b.ledger(t, home, ledgertest.Rules()), consortium, []float64{0.5})
-	r.Labels.Outcomes = b.outcomes
+	r := analysis.Draft(analysis.Alone(b.ledger(t, home, ledgertest.Rules()), consortium, []float64{0.5}))
+	r.Labels().Outcomes = b.outcomes
 	return r
 }
 
@@ -307,8 +307,8 @@ func (b *books) peerBooks(random *rand.Rand, bank string) *books {
 // trial is a randomly generated bank together with its analysis result.
 type trial struct {
 	*books
-	*analysis.Result
-	baseline *analysis.Result // result computed without the other banks
+	*analysis.Report
+	baseline *analysis.Report // result computed without the other banks
 	random   *rand.Rand
 	payments bookings
 	seen     map[string]int // number of times each situation occurred, shared by all trials
@@ -348,7 +348,7 @@ func eachTrial(t *testing.T, trials int, required []string, check func(*testing.
 
 // compute returns the result for the given method and kind of run, and the baseline computed
 // without the other banks.
-func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r, baseline *analysis.Result) {
+func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r, baseline *analysis.Report) {
 	t.Helper()
 	p := config.Parameters{Method: method}
 	switch {
@@ -360,7 +360,7 @@ func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r,
 		p.AlertShare = 0.1
 	}
 	l := b.ledger(t, home, p.Rules())
-	r = analysis.Alone(l, consortium, p.Deltas())
+	r = analysis.Draft(analysis.Alone(l, consortium, p.Deltas()))
 	baseline = r
 	if run != "alone" {
 		ledgers := []*ledger.Ledger{l}
@@ -378,9 +378,9 @@ func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r,
 		if err != nil {
 			t.Fatal(err)
 		}
-		r = analysis.Joint(m, consortium, l, joint.Matching, joint.Scores)
+		r = analysis.Draft(analysis.Joint(m, consortium, l, joint.Matching, joint.Scores))
 	}
-	r.Labels.Outcomes = b.outcomes
+	r.Labels().Outcomes = b.outcomes
 	if run == "stored" {
 		r = b.reread(t, r)
 	}
@@ -388,7 +388,7 @@ func (b *books) compute(t *testing.T, random *rand.Rand, method, run string) (r,
 }
 
 // reread writes r and the bank's data and labels to disk, and reads the result back.
-func (b *books) reread(t *testing.T, r *analysis.Result) *analysis.Result {
+func (b *books) reread(t *testing.T, r *analysis.Report) *analysis.Report {
 	t.Helper()
 	data, scores := t.TempDir(), t.TempDir()
 	accounts, transactions := b.files(home)
@@ -402,10 +402,11 @@ func (b *books) reread(t *testing.T, r *analysis.Result) *analysis.Result {
 	if err := r.Write(scores); err != nil {
 		t.Fatal(err)
 	}
-	again, err := analysis.Read(data, scores)
+	stored, err := analysis.Read(data, scores)
 	if err != nil {
 		t.Fatal(err)
 	}
+	again := analysis.Draft(stored)
 	if err := again.ReadLabels(); err != nil {
 		t.Fatal(err)
 	}
@@ -466,9 +467,9 @@ type published struct {
 	rows []map[string]string // rows of cases.csv, each keyed by column name
 }
 
-func publish(t *testing.T, r *analysis.Result) published {
+func publish(t *testing.T, r *analysis.Report) published {
 	t.Helper()
-	r.Limits.Top = 1
+	r.Limits().Top = 1
 	files := r.ReportFiles("")
 	var text bytes.Buffer
 	if err := files[1].Text(&text); err != nil {

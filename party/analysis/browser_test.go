@@ -35,7 +35,7 @@ const (
 
 // fourCases returns a result with four cases, whose alerts cover four statuses: ibanID (new)
 // together with markupID (repeated), cash (new), big (reported) and small (cleared).
-func fourCases(t *testing.T) *Result {
+func fourCases(t *testing.T) *Report {
 	t.Helper()
 	quoted := func(text string) string { return `"` + strings.ReplaceAll(text, `"`, `""`) + `"` }
 	fill := strings.NewReplacer("IBAN", ibanID, "MULE", quoted(markupID), "PAYER", quoted(markupPayer),
@@ -66,21 +66,21 @@ employer,there,withheld,here,20,,2026-11-14
 	if err != nil {
 		t.Fatal(err)
 	}
-	result := func(month string, final map[string]float64) *Result {
+	result := func(month string, final map[string]float64) *Report {
 		var scores []ledger.Score
 		for _, a := range l.Accounts {
 			scores = append(scores, ledger.Score{ID: a.ID, Initial: 0.01, Final: final[a.ID], Withheld: a.ID == "withheld"})
 		}
-		return newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1,
-			Parameters: map[string]string{"covers": month}}, l, scores)
+		return Draft(newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1,
+			Parameters: map[string]string{"covers": month}}, l, scores))
 	}
 	dir := t.TempDir()
 	if err := result("2026-10", map[string]float64{markupID: 0.9}).Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	r := result("2026-11", map[string]float64{"big": 0.95, ibanID: 0.9, markupID: 0.8, "cash": 0.7, "small": 0.6, "shop": 0.1})
-	r.Limits.MinTurnover = new(0.0)
-	r.Labels = ledger.Labels{ByID: map[string]string{"cash": markupLabel, "big": ledger.Reported},
+	r.limits.MinTurnover = new(0.0)
+	r.labels = ledger.Labels{ByID: map[string]string{"cash": markupLabel, "big": ledger.Reported},
 		Outcomes: map[string]string{"big": ledger.Reported, "small": ledger.Cleared}}
 	if err := r.Follow(dir); err != nil {
 		t.Fatal(err)
@@ -403,7 +403,7 @@ func TestBrowser(t *testing.T) {
 			accounts += fmt.Sprintf("a%d,1,\n", i)
 			payments += fmt.Sprintf("a%d,here,a%d,here,9000,0,\n", i-1, i)
 		}
-		r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})
+		r := Draft(Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5}))
 		v := visitor{Tab: browser.Open(t, r.html(), emulate("screen", "light", true)), t: t}
 		v.Expect(".graph", "e.parentElement.scrollWidth <= e.parentElement.clientWidth", "true")
 		v.Expect(".graph rect", framed, slices.Repeat([]string{"true"}, length)...)
@@ -411,7 +411,8 @@ func TestBrowser(t *testing.T) {
 	t.Run("large amounts stay in their cells", func(t *testing.T) {
 		l := read(t, ledgertest.Rules().Itemized(), "a,0.5,\n",
 			"x,there,a,here,866107484000,0,\na,here,y,there,818159139000,0,\n")
-		v := visitor{Tab: browser.Open(t, Alone(l, banks, []float64{0.5}).html(), emulate("screen", "light", true)), t: t}
+		v := visitor{Tab: browser.Open(t, Draft(Alone(l, banks, []float64{0.5})).html(), emulate("screen", "light",
+			true)), t: t}
 		v.Expect(".case > summary .figure", "e.scrollWidth <= e.clientWidth", "true", "true")
 	})
 	t.Run("print", func(t *testing.T) {

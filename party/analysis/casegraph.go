@@ -115,7 +115,7 @@ func interleave(list []ledger.Endpoint, length int, groups ...[]ledger.Endpoint)
 }
 
 // graph builds the labelled nodes of a case's graph and draws it with package htmlreport.
-func (r *Result) graph(c caseView) htmlreport.Graph {
+func (r renderer) graph(c caseView) htmlreport.Graph {
 	var alerts []*htmlreport.Node
 	nodes := make(map[ledger.Endpoint]*htmlreport.Node)
 	shown := human.Listed(len(c.Alerts), drawnAlerts)
@@ -174,7 +174,7 @@ func (c *Case) drawingOrder(shown int) []int {
 
 // inBackground reports whether a contact is an employer, a shop or the like that has no other role
 // in the case. The page de-emphasizes such a contact.
-func (r *Result) inBackground(c *Case, p Contact) bool {
+func (r renderer) inBackground(c *Case, p Contact) bool {
 	if p.Own.isFlagged() || p.Ask || r.work().grounds[c.Alerts[0].ID].others[p.Endpoint] {
 		return false
 	}

@@ -22,10 +22,10 @@ func TestGraphOfAHub(t *testing.T) {
 		payments += fmt.Sprintf("reported%d,here,hub,here,%d,0,\n", i, 40-i)
 		payments += fmt.Sprintf("payer%d,there,hub,here,%d,0,\n", i, 5000-10*i)
 	}
-	r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.1})
-	r.Labels.Outcomes = outcomes
-	c := r.views(1)[0]
-	g := r.graph(c)
+	r := Draft(Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.1}))
+	r.labels.Outcomes = outcomes
+	c := r.renderer().views(1)[0]
+	g := r.renderer().graph(c)
 	for _, name := range []string{"hub", "exit", "payer0", "payer6", "reported0", "reported6", "other payers"} {
 		if !slices.ContainsFunc(g.Nodes, func(n *htmlreport.Node) bool { return n.Name == name }) {
 			t.Errorf("%s is not drawn", name)
@@ -41,9 +41,9 @@ func TestGraphOfAHub(t *testing.T) {
 
 func TestGraphsShowAccountsToAskAbout(t *testing.T) {
 	r, asked := randomResult(t, bothMethods[1], 400), 0
-	r.Limits.Alerts = 10
-	for _, c := range r.views(1) {
-		nodes := r.graph(c).Nodes
+	r.limits.Alerts = 10
+	for _, c := range r.renderer().views(1) {
+		nodes := r.renderer().graph(c).Nodes
 		for _, inquiry := range c.Ask {
 			for _, id := range htmlreport.First(inquiry.Accounts) {
 				asked++
@@ -63,8 +63,8 @@ func TestGraphsShowAccountsToAskAbout(t *testing.T) {
 func TestGraphIsConnected(t *testing.T) {
 	l := read(t, ledgertest.Rules().Itemized(), "large,1,\nsmall,1,\n",
 		"large,here,exit,there,90000,0,\nsmall,here,exit,there,100,0,\n")
-	r := Alone(l, banks, []float64{0.5})
-	if g := r.graph(r.views(1)[0]); len(g.Nodes) != 3 || len(g.Arrows) != 2 {
+	r := Draft(Alone(l, banks, []float64{0.5}))
+	if g := r.renderer().graph(r.renderer().views(1)[0]); len(g.Nodes) != 3 || len(g.Arrows) != 2 {
 		t.Errorf("%d boxes and %d arrows", len(g.Nodes), len(g.Arrows))
 	}
 }
@@ -80,9 +80,9 @@ func TestDenseGraphShowsWhereTheMoneyWent(t *testing.T) {
 			payments += fmt.Sprintf("payer%d,there,mule%d,here,5000,0,\n", payer, i)
 		}
 	}
-	r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})
-	r.Limits.Alerts = mules
-	g, toBoss := r.graph(r.views(1)[0]), 0
+	r := Draft(Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5}))
+	r.limits.Alerts = mules
+	g, toBoss := r.renderer().graph(r.renderer().views(1)[0]), 0
 	for _, a := range g.Arrows {
 		if strings.HasPrefix(a.Title, "4,900") {
 			toBoss++
@@ -110,8 +110,8 @@ c,here,y,there,866107484,YEAR-03-09
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := Alone(l, banks, []float64{0.1})
-		g, years := r.graph(r.views(1)[0]), 0
+		r := Draft(Alone(l, banks, []float64{0.1}))
+		g, years := r.renderer().graph(r.renderer().views(1)[0]), 0
 		for _, label := range g.Labels {
 			if label.Time && strings.Contains(label.Text, "202") {
 				years++
@@ -130,10 +130,10 @@ func TestLargeGraphShowsAccountStartingAtOne(t *testing.T) {
 		accounts += fmt.Sprintf("lead%02d,0,\n", i)
 		payments += fmt.Sprintf("suspect,here,lead%02d,here,5000,0,\n", i)
 	}
-	r := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})
-	r.Limits.Alerts = 3 * drawnAlerts
+	r := Draft(Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5}))
+	r.limits.Alerts = 3 * drawnAlerts
 	var names []string
-	for _, n := range r.graph(r.views(1)[0]).Nodes {
+	for _, n := range r.renderer().graph(r.renderer().views(1)[0]).Nodes {
 		names = append(names, n.Name)
 	}
 	if got := strings.Join(names[drawnAlerts-2:], ", "); got != "lead18, suspect, 21 more alerts" {

@@ -81,12 +81,11 @@ type Inquiry struct {
 // Open returns the number of alerts that await a decision.
 func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] }
 
-// Cases returns all cases, open ones first, ordered by their first alert as in [Case.Alerts]. The
-// result is cached, so set Labels, Limits and Folder and call [Result.Follow] beforehand.
-func (r *Result) Cases() []Case { return r.work().cases }
+// Cases returns all cases, open ones first, ordered by their first alert as in [Case.Alerts].
+func (r *Report) Cases() []Case { return r.work().cases }
 
 // OpenCases returns the cases that have an open alert.
-func (r *Result) OpenCases() []Case {
+func (r *Report) OpenCases() []Case {
 	all := r.Cases()
 	if decided := slices.IndexFunc(all, func(c Case) bool { return c.Open() == 0 }); decided >= 0 {
 		return all[:decided:decided]
@@ -95,7 +94,7 @@ func (r *Result) OpenCases() []Case {
 }
 
 // Statuses returns the number of alerts with each of the four statuses.
-func (r *Result) Statuses() map[Status]int {
+func (r *Report) Statuses() map[Status]int {
 	counts := map[Status]int{StatusNew: 0, StatusRepeated: 0, StatusReported: 0, StatusCleared: 0}
 	for _, a := range r.work().Alerts {
 		counts[a.Status]++
@@ -104,7 +103,7 @@ func (r *Result) Statuses() map[Status]int {
 }
 
 // Summary returns a line with the case and alert counts. It contains no account ids.
-func (r *Result) Summary() string {
+func (r *Report) Summary() string {
 	open, s := len(r.OpenCases()), r.Statuses()
 	text := fmt.Sprintf("%s has %s. Alerts: %d new, %d repeated, %d reported, %d cleared.", human.Printable(r.Run.Bank),
 		human.Count(open, "open case"), s[StatusNew], s[StatusRepeated], s[StatusReported], s[StatusCleared])
@@ -118,7 +117,7 @@ func (r *Result) Summary() string {
 }
 
 // Warnings describes problems in the input files that leave the cases incomplete or wrong.
-func (r *Result) Warnings() warning.List {
+func (r *Report) Warnings() warning.List {
 	r.factCache.prepareFacts()
 	warnings := slices.Clip(r.ledger.Payments.Warnings)
 	if _, err := r.factCache.causes(); err != nil {
@@ -144,7 +143,7 @@ type casework struct {
 	grounds map[string]*grounds // explanations of the alerts, by account id
 }
 
-func newCasework(r *Result) *casework {
+func newCasework(r *Report) *casework {
 	w := &casework{selection: r.alerts(), entries: make(map[string]Entry), grounds: make(map[string]*grounds)}
 	alerts := slices.Concat(
 		without(w.Alerts, func(e Entry) bool { return !e.Status.Open() || e.startsAtOne() }),
@@ -179,7 +178,7 @@ func newCasework(r *Result) *casework {
 }
 
 // entry returns an account with its status and case.
-func (w *casework) entry(r *Result, a Account) Entry {
+func (w *casework) entry(r *Report, a Account) Entry {
 	if e, isAlert := w.entries[a.ID]; isAlert {
 		return e
 	}
@@ -187,7 +186,7 @@ func (w *casework) entry(r *Result, a Account) Entry {
 }
 
 // describe fills in each case's counterparties, reasons, inquiries and graph boxes.
-func (w *casework) describe(r *Result) {
+func (w *casework) describe(r *Report) {
 	places := make(map[ledger.Endpoint]int) // 1-based positions in w.leads
 	for i, l := range w.leads {
 		places[l.Endpoint] = i + 1
@@ -235,7 +234,7 @@ func (w *casework) describe(r *Result) {
 }
 
 // own returns the entry for e, or nil if e is not one of this bank's accounts.
-func (w *casework) own(r *Result, e ledger.Endpoint) *Entry {
+func (w *casework) own(r *Report, e ledger.Endpoint) *Entry {
 	if e.Bank != r.Run.Bank {
 		return nil
 	}

@@ -23,9 +23,9 @@ func TestCasesMatchPayments(t *testing.T) {
 		"link to a reported customer that is no alert", "withheld alert", "closed alert", "lead"}
 	eachTrial(t, 42, required, func(t *testing.T, x trial) {
 		if x.random.IntN(3) == 0 {
-			x.Limits = analysis.Limits{Alerts: 1 + x.random.IntN(15), Ask: x.random.IntN(9), MinTurnover: new(0.0)}
+			*x.Limits() = analysis.Limits{Alerts: 1 + x.random.IntN(15), Ask: x.random.IntN(9), MinTurnover: new(0.0)}
 		}
-		out := publish(t, x.Result)
+		out := publish(t, x.Report)
 		var open, in, paid float64
 		for _, c := range x.Cases() {
 			f := x.newCaseFile(t, out, c)

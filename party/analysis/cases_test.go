@@ -21,7 +21,7 @@ import (
 )
 
 // monthlyResult returns a result for the period covers, in which ids are ranked in the order given.
-func monthlyResult(t *testing.T, covers string, ids ...string) *Result {
+func monthlyResult(t *testing.T, covers string, ids ...string) *Report {
 	t.Helper()
 	var accounts string
 	var scores []ledger.Score
@@ -30,12 +30,12 @@ func monthlyResult(t *testing.T, covers string, ids ...string) *Result {
 		accounts, scores = accounts+fmt.Sprintf("%s,%v,100\n", id, x), append(scores, ledger.Score{ID: id, Initial: x, Final: x})
 	}
 	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1, Parameters: map[string]string{"covers": covers}}
-	return newResult(run, read(t, ledgertest.Rules().Itemized(), accounts, ""), scores)
+	return Draft(newResult(run, read(t, ledgertest.Rules().Itemized(), accounts, ""), scores))
 }
 
 func TestFollow(t *testing.T) {
 	dir := t.TempDir()
-	for name, r := range map[string]*Result{
+	for name, r := range map[string]*Report{
 		"z": monthlyResult(t, "2026-09", "b"), "october": monthlyResult(t, "2026-10", "nl91abna0417164300", "007", "b"),
 		"december": monthlyResult(t, "2026-12", "b"), "quarter": monthlyResult(t, "2026-Q1", "strange"),
 	} {
@@ -49,13 +49,14 @@ func TestFollow(t *testing.T) {
 		t.Fatal(found, err)
 	}
 	var got []string
-	for _, e := range r.report().Table {
+	for _, e := range r.renderer().report().Table {
 		got = append(got, fmt.Sprintf("%s/%d", e.Status, e.PreviousRank))
 	}
 	if fmt.Sprint(got) != "[new/3 repeated/1 /2]" { // IBANs match despite case, which may vary by protocol
 		t.Error(got)
 	}
-	for name, r := range map[string]*Result{"december": r, "quarter": r, "october": monthlyResult(t, "2026-11", "b", "7")} {
+	for name, r := range map[string]*Report{"december": r, "quarter": r, "october": monthlyResult(t, "2026-11", "b",
+		"7")} {
 		if r.Follow(filepath.Join(dir, name)) == nil {
 			t.Errorf("%s is accepted, though it is later, has other accounts, or has leading zeros that were lost", name)
 		}
@@ -105,10 +106,10 @@ func TestPageStaysSmall(t *testing.T) {
 			fmt.Fprintf(&payments, "%s,here,%s,yonder,1234567.89,%d,transfer\n", id("a", i), id("y", i*partners+j/2), j%3)
 		}
 	}
-	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 3},
-		read(t, ledgertest.Rules().Itemized(), rows.String(), payments.String()), scores)
-	r.Labels.Outcomes = outcomes
-	if size := len(r.html()); len(r.Cases()) != alerts || len(r.report().Table) != DefaultTop || size > 5e6 {
+	r := Draft(newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 3},
+		read(t, ledgertest.Rules().Itemized(), rows.String(), payments.String()), scores))
+	r.labels.Outcomes = outcomes
+	if size := len(r.html()); len(r.Cases()) != alerts || len(r.renderer().report().Table) != DefaultTop || size > 5e6 {
 		t.Errorf("%d cases, %d bytes", len(r.Cases()), size)
 	}
 }
@@ -120,7 +121,7 @@ func TestAsk(t *testing.T) {
 		for i := range 12 {
 			accounts, payments = accounts+fmt.Sprintf("c%d,0,\n", i), payments+fmt.Sprintf("c%d,here,shop,there,50,0,\n", i)
 		}
-		list := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
+		list := Draft(Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})).Cases()
 		if len(list) != 1 || len(list[0].Ask) != want || len(list[0].Counterparties) != 1 {
 			t.Errorf("%d: %+v", paid, list)
 		}
@@ -137,7 +138,7 @@ func TestNoteOnSums(t *testing.T) {
 		for i := range c.others {
 			accounts, payments = accounts+fmt.Sprintf("c%d,0,\n", i), payments+fmt.Sprintf("c%d,here,shop,there,%d,0,\n", i, c.each)
 		}
-		list := Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
+		list := Draft(Alone(read(t, ledgertest.Rules().Itemized(), accounts, payments), banks, []float64{0.5})).Cases()
 		if note := list[0].Counterparties[0].Note(); note == "" || strings.Contains(note, "smaller") != c.smaller {
 			t.Errorf("%+v: %q", c, note)
 		}
@@ -159,7 +160,7 @@ func TestRingLargerThanAlertLimit(t *testing.T) {
 		scores = append(scores, s)
 	}
 	l := read(t, ledgertest.Rules().Itemized(), accounts, payments)
-	list := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Cases()
+	list := Draft(newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)).Cases()
 	if len(list) != 1 || len(list[0].Alerts) != 10 || len(list[0].Ask) != 1 || list[0].Counterparties[0].Payer.Suspects != 20 {
 		t.Errorf("%+v", list)
 	}
@@ -194,7 +195,7 @@ func TestRoute(t *testing.T) {
 		",,a,here,50,0,\nx,there,a,here,50,0,":             {"own funds (50 %) and x at there", ""},
 		"a,here,N/A,far,100,0,\na,here,,,100,0,withdrawal": {"", "cash (50 %) and unnamed accounts"},
 	} {
-		r := Alone(read(t, ledgertest.Rules().Itemized(), "a,1,\n", payments), banks, []float64{0.5})
+		r := Draft(Alone(read(t, ledgertest.Rules().Itemized(), "a,1,\n", payments), banks, []float64{0.5}))
 		if from, through, to := r.Cases()[0].Route(); [2]string{from, to} != want || through != "a" {
 			t.Errorf("%q, %q, %q; want %q", from, through, to, want)
 		}
@@ -223,8 +224,9 @@ func TestRandomPages(t *testing.T) {
 			payments += fmt.Sprintf("%s,%s,%d,0,withdrawal\n", ends[first], ends[1-first], 1<<random.IntN(16))
 		}
 		rules := ledger.Rules{OwnFunds: true, Reconcile: round%2 == 0, Neighbourhood: round%4 == 0, Itemize: true}
-		r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, read(t, rules, accounts, payments), scores)
-		r.Limits.Alerts = round
+		r := Draft(newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, read(t, rules,
+			accounts, payments), scores))
+		r.limits.Alerts = round
 		page := r.html()
 		if pagetest.Check(t, page); bytes.Contains(page, []byte("NaN ")) || bytes.Contains(page, []byte("%!")) || t.Failed() {
 			t.Fatalf("round %d:\n%s%s", round, accounts, payments)

@@ -22,7 +22,7 @@ import (
 
 // separateCases returns a result with four disjoint cases, for the alerts acc1, acc2, =acc3 and
 // acc4. acc4 was reported in an earlier month.
-func separateCases(t *testing.T, moreLabels string) *Result {
+func separateCases(t *testing.T, moreLabels string) *Report {
 	t.Helper()
 	const payments = `id_source,bank_source,id_destination,bank_destination,amount,date
 acc11,there,acc1,here,16531.20,2026-11-09
@@ -42,8 +42,8 @@ acc41,there,acc4,here,70000,2026-11-04
 	for i, final := range []float64{0.7, 0.9, 0.8, 0.6, 0} {
 		scores = append(scores, ledger.Score{ID: l.Accounts[i].ID, Initial: l.Accounts[i].Score, Final: final})
 	}
-	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
-	r.Labels, err = ledgertest.Labels(l,
+	r := Draft(newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores))
+	r.labels, err = ledgertest.Labels(l,
 		ledger.File{Data: []byte("id,label,date\nacc4,reported,2026-10\n" + moreLabels)})
 	if err != nil {
 		t.Fatal(err)

@@ -15,25 +15,25 @@ type recording struct {
 	File    string
 	Monthly bool   // whether File is the base name of a labels file shared by all months
 	Month   string // month of the payments, if known
-	Span    string // range of the payments' months, if Month misrepresents them; see [Result.span]
+	Span    string // range of the payments' months, if Month misrepresents them; see [renderer.span]
 	Command string // command that rebuilds the report
 	ledger.JournalLayout
 
-	result *Result
+	report *Report
 }
 
-func newRecording(r *Result) recording {
+func newRecording(r renderer) recording {
 	source := config.LabelsOf(r.dataFolder())
 	if source.Monthly { // omit the folder, whose path may differ between a service and its users
 		source.Path = filepath.Base(source.Path)
 	}
 	return recording{File: source.Path, Monthly: source.Monthly, Month: r.month(), Span: r.span(),
-		Command: r.reportCommand(), JournalLayout: r.Labels.Layout, result: r}
+		Command: r.reportCommand(), JournalLayout: r.labels.Layout, report: r.Report}
 }
 
 // span returns the range of the payments' months, such as "2026-01 to 2026-06". It returns "" if
 // the session has a month, or if at most a tenth of the dated rows lie outside [Result.month].
-func (r *Result) span() string {
+func (r renderer) span() string {
 	if r.Run.month() != "" || r.month() == "" {
 		return ""
 	}
@@ -66,18 +66,18 @@ func (r *Result) span() string {
 // returns nil if no decision is needed. The lines are percent-encoded because the HTML page would
 // replace unprintable characters in an id.
 func (rec recording) Choices(e Entry) map[string]string {
-	if !e.Status.Open() && rec.result.earlierReport(e) == "" {
+	if !e.Status.Open() && rec.report.earlierReport(e) == "" {
 		return nil
 	}
 	date := rec.date(e.ID)
 	lines := map[string]string{ledger.Reported: url.PathEscape(rec.Line(e.ID, ledger.Reported, date))}
 	cleared := ledger.Cleared
-	if own := rec.result.own; own.Listed != nil && !own.lists(e.ID) {
+	if own := rec.report.history.own; own.Listed != nil && !own.lists(e.ID) {
 		cleared = ledger.ClearedOnPage
 	}
 	// Do not offer an undated clearance for a reported account: it would withdraw all the account's
 	// reports.
-	if date != "" || rec.result.Labels.Reports[e.ID] == nil {
+	if date != "" || rec.report.labels.Reports[e.ID] == nil {
 		lines[ledger.Cleared] = url.PathEscape(rec.Line(e.ID, cleared, date))
 	}
 	return lines
@@ -90,7 +90,7 @@ func (rec recording) date(id string) string {
 	if !rec.HasDates() {
 		return ""
 	}
-	b := rec.result.book()
+	b := rec.report.book()
 	rows := without(b.rowsOf(b.number(id)), func(row ledger.Payment) bool {
 		return row.Date == 0 || ledger.Outcome{Date: row.Date}.Month() != rec.Month
 	})

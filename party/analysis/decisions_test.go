@@ -22,10 +22,10 @@ func TestChoicesWithoutDates(t *testing.T) {
 	} {
 		run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1,
 			Parameters: map[string]string{"covers": "2026-11"}}
-		r := newResult(run, l, []ledger.Score{{ID: "a", Initial: 1, Final: 0.5}})
-		r.Labels = ledger.ReadJournal(ledger.File{Data: []byte(labels)}, ledger.JournalFormat{}).Labels(l)
+		r := Draft(newResult(run, l, []ledger.Score{{ID: "a", Initial: 1, Final: 0.5}}))
+		r.labels = ledger.ReadJournal(ledger.File{Data: []byte(labels)}, ledger.JournalFormat{}).Labels(l)
 		r.Freeze()
-		if got := newRecording(r).Choices(r.Cases()[0].Alerts[0]); !maps.Equal(got, want) {
+		if got := newRecording(r.renderer()).Choices(r.Cases()[0].Alerts[0]); !maps.Equal(got, want) {
 			t.Errorf("%q: the lines are %v, want %v", labels, got, want)
 		}
 	}
@@ -53,9 +53,10 @@ func TestPaymentsOfManyMonths(t *testing.T) {
 		}
 		run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1,
 			Parameters: map[string]string{"covers": c.covers}}
-		r := newResult(run, l, []ledger.Score{{ID: "a", Final: 0.5}})
+		r := Draft(newResult(run, l, []ledger.Score{{ID: "a", Final: 0.5}}))
 		r.Freeze()
-		r.Labels = ledger.ReadJournal(ledger.File{Data: []byte("id,label\na,cleared\n")}, ledger.JournalFormat{}).Labels(l)
+		r.labels = ledger.ReadJournal(ledger.File{Data: []byte("id,label\na,cleared\n")},
+			ledger.JournalFormat{}).Labels(l)
 		if !strings.Contains(string(r.html()), `<th scope="row">`+c.want+"</th>") {
 			t.Errorf("%v, covering %q: the page has no row for %s", c.dates, c.covers, c.want)
 		}

@@ -2,13 +2,11 @@ package analysis
 
 import (
 	"cmp"
-	"encoding/json"
 	"math"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"riskprop/bus/disk"
 	"riskprop/party/ledger"
 	"riskprop/party/store"
 )
@@ -57,87 +55,12 @@ type Tally struct {
 // Sum returns the number of alerts.
 func (t Tally) Sum() int { return t.Reported + t.Cleared + t.Pending }
 
-// storedRun holds the data that Earned needs from a run's folder.
-type storedRun struct {
-	frozen
-	run     store.Run
-	state   string
-	written bool // whether store.CasesFile or an alert snapshot exists; if so, Freeze does nothing
-}
-
-// storedIn returns a store.Run that identifies r in the folder dir.
-func (r Run) storedIn(dir string) store.Run {
-	run := store.Run{Dir: dir, Session: r.Session, Parameters: r.Parameters}
-	run.Data.Digest = r.Data.Digest
-	if r.Local != nil {
-		run.Local = new(struct{})
-	}
-	return run
-}
-
-func readStoredRun(run store.Run) storedRun {
-	s := storedRun{run: run}
-	s.frozen, s.state = readFrozen(run)
-	s.written = s.state != stateUnrecorded || store.Exists(run.Path(store.CasesFile))
-	return s
-}
-
-func (s storedRun) month() string { return cmp.Or(string(s.run.Month()), s.Month) }
-
-// ReadHistory loads the alert snapshots (see [store.FrozenFile]) of this run and the bank's earlier
-// runs. dir is this run's folder, and need not exist. Earlier runs are found in sibling folders,
-// and by following [Earned.Previous] back from the run given to [Result.Follow]. A damaged run is
-// not an error; [Result.Earned] flags it.
-func (r *Result) ReadHistory(dir string) {
-	dir, _ = filepath.Abs(dir) // fails only if the working directory is unknown
-	r.own.run.Dir = dir
-	if old := store.ReadRun(dir); old.Err != nil || old.Data.Digest == r.Run.Data.Digest {
-		r.own = readStoredRun(r.Run.storedIn(dir))
-	}
-	chain := []string{dir}
-	for at := r.previous.folder(); at != "" && !slices.Contains(chain, at); at = linkedRun(at) {
-		chain = append(chain, at)
-	}
-	slices.Reverse(chain)
-	var runs []store.Run
-	var parents []string
-	for _, at := range chain {
-		runs = append(runs, store.ReadRun(at))
-		parents = append(parents, store.ScoresOf(at))
-	}
-	for _, parent := range slices.Compact(parents) {
-		neighbours, _ := store.AllRuns(parent) // the folder may not exist before the first run
-		runs = append(runs, neighbours...)
-	}
-	r.history = nil
-	seen := make(map[string]bool)
-	for i, run := range runs {
-		if !r.isOwn(run) || (run.Dir == dir && run.Local == nil) || seen[run.Dir] {
-			continue
-		}
-		seen[run.Dir] = true
-		if s := readStoredRun(run); i < len(chain) || (s.month() != "" && s.month() <= r.month()) {
-			r.history = append(r.history, s)
-		}
-	}
-}
-
-// linkedRun returns the folder recorded as [Earned.Previous] by the run in dir, or "".
-func linkedRun(dir string) string {
-	var e struct{ Previous string }
-	text, _ := disk.ReadText(filepath.Join(dir, store.EarnedFile)) // an unreadable file ends the chain of runs
-	if json.Unmarshal(text, &e) != nil || e.Previous == "" {
-		return ""
-	}
-	return filepath.Join(dir, e.Previous)
-}
-
-// Earned tallies the current outcomes of the alerts that [Result.Freeze] recorded for this run and
+// Earned tallies the current outcomes of the alerts that [Options.Freeze] recorded for this run and
 // for the runs loaded by [Result.ReadHistory].
-func (r *Result) Earned() Earned {
+func (r *Report) Earned() Earned {
 	var e Earned
-	if at := r.previous.folder(); at != "" && store.ScoresOf(at) != store.ScoresOf(r.own.run.Dir) {
-		e.Previous, _ = filepath.Rel(r.own.run.Dir, at) // on error, no link is recorded
+	if at := r.history.previous.folder(); at != "" && store.ScoresOf(at) != store.ScoresOf(r.history.own.run.Dir) {
+		e.Previous, _ = filepath.Rel(r.history.own.run.Dir, at) // on error, no link is recorded
 	}
 	total := make(verdicts)
 	for _, runs := range r.runsByMonth() {
@@ -160,12 +83,12 @@ func (r *Result) Earned() Earned {
 }
 
 // runsByMonth groups the runs by month. The first run in each group supersedes the others.
-func (r *Result) runsByMonth() (months [][]storedRun) {
-	runs := slices.Clone(r.history)
+func (r *Report) runsByMonth() (months [][]storedRun) {
+	runs := slices.Clone(r.history.earlier)
 	slices.SortStableFunc(runs, func(a, b storedRun) int {
 		return cmp.Or(cmp.Compare(a.month(), b.month()), r.compareRuns(a.run, b.run))
 	})
-	own := r.own
+	own := r.history.own
 	own.run = r.Run.storedIn(own.run.Dir)
 	own.Month = r.month()
 	runs = append(runs, own)
@@ -197,7 +120,7 @@ type verdicts map[string]verdict // keyed by normalized account id
 // verdicts returns the verdicts for one month's alerts. runs[0] is the month's current run, and the
 // rest are superseded. A repeat run omits alerts that were already decided, so decided alerts are
 // also taken from the superseded runs.
-func (r *Result) verdicts(runs ...storedRun) verdicts {
+func (r *Report) verdicts(runs ...storedRun) verdicts {
 	all := make(verdicts)
 	for i, s := range runs {
 		for id, by := range s.listedBy() {
@@ -285,7 +208,7 @@ type earnedView struct {
 	Unlisted []string // ids of this run's undecided local-only alerts that are not in a case
 }
 
-func (r *Result) earnedView() earnedView {
+func (r renderer) earnedView() earnedView {
 	v := earnedView{Earned: r.Earned()}
 	hasOutcome := func(t Tally) bool { return t.Pending < t.Sum() }
 	v.Shown = slices.ContainsFunc([]Tally{v.Total.Both, v.Total.JointOnly, v.Total.LocalOnly}, hasOutcome)
@@ -300,9 +223,9 @@ func (r *Result) earnedView() earnedView {
 	reports := float64(joint.Reported + local.Reported)
 	share := float64(joint.Reported+joint.Cleared) / max(1, reports+float64(joint.Cleared+local.Cleared))
 	v.Chance = math.Abs(float64(joint.Reported)-reports*share)-0.5 < 2*math.Sqrt(reports*share*(1-share))
-	by := r.own.listedBy()
-	for _, id := range r.own.Local {
-		if by[id] == byLocal && r.Labels.Outcomes[id] == "" && r.work().entries[id].Case == 0 {
+	by := r.history.own.listedBy()
+	for _, id := range r.history.own.Local {
+		if by[id] == byLocal && r.labels.Outcomes[id] == "" && r.work().entries[id].Case == 0 {
 			v.Unlisted = append(v.Unlisted, id)
 		}
 	}

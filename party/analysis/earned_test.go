@@ -39,7 +39,7 @@ func (p *testBank) check(err error) {
 
 // run builds a result and writes it to folder, as a party would. joint and local list the accounts
 // in rank order with and without the other banks.
-func (p *testBank) run(folder, joint, local string, previous ...string) *Result {
+func (p *testBank) run(folder, joint, local string, previous ...string) *Report {
 	var accounts string
 	var scores []ledger.Score
 	for i, id := range strings.Split(local, "") {
@@ -53,21 +53,22 @@ func (p *testBank) run(folder, joint, local string, previous ...string) *Result 
 		run.Parameters = map[string]string{"covers": month}
 	}
 	l := read(p.T, ledgertest.Rules().Itemized(), accounts, "")
-	r := newResult(run, l, scores)
-	text := "id,label,date\n" + strings.Join(strings.Fields(p.labels), "\n") + "\n"
-	r.Labels = ledger.ReadJournal(ledger.File{Data: []byte(text)}, ledger.JournalFormat{}).Labels(l)
-	r.Limits = Limits{Capacity: p.capacity, Alerts: p.alertLimit}
+	result := newResult(run, l, scores)
+	result.RunFolder = filepath.Join(p.dir, folder)
+	var before *Previous
 	for _, dir := range previous {
-		p.check(r.Follow(filepath.Join(p.dir, dir)))
+		var err error
+		before, err = result.ReadPrevious(filepath.Join(p.dir, dir), nil)
+		p.check(err)
 	}
-	r.ReadHistory(filepath.Join(p.dir, folder))
-	r.RunFolder = filepath.Join(p.dir, folder)
-	if p.monthly {
-		r.FreezeMonth(p.lastReport)
-		p.lastReport = filepath.Base(folder)
-	} else {
-		r.Freeze()
-	}
+	text := "id,label,date\n" + strings.Join(strings.Fields(p.labels), "\n") + "\n"
+	r := NewReport(result, Options{
+		Labels:  ledger.ReadJournal(ledger.File{Data: []byte(text)}, ledger.JournalFormat{}).Labels(l),
+		History: result.ReadHistory(result.RunFolder, before),
+		Limits:  Limits{Capacity: p.capacity, Alerts: p.alertLimit},
+		Freeze:  true, Monthly: p.monthly, LastReport: p.lastReport,
+	})
+	p.lastReport = filepath.Base(folder)
 	p.check(r.Write(r.RunFolder))
 	return r
 }
@@ -75,7 +76,7 @@ func (p *testBank) run(folder, joint, local string, previous ...string) *Result 
 // want checks r.Earned against rows: one per month, then the total. A row such as "010 100 001"
 // counts the alerts found by both rankings, the joint one only and the local one only. Each group's
 // digits are reported, cleared and pending.
-func (p *testBank) want(r *Result, rows ...string) {
+func (p *testBank) want(r *Report, rows ...string) {
 	p.Helper()
 	digits := strings.NewReplacer("} {", " ", "{", "", "}", "", " ", "")
 	var got []string
@@ -94,7 +95,7 @@ func (p *testBank) want(r *Result, rows ...string) {
 
 // wantOpenCases checks r's open cases. In want, each is an account id, followed by the date of any
 // earlier clearance, and by "*" if only the local ranking found it.
-func (p *testBank) wantOpenCases(r *Result, want string) {
+func (p *testBank) wantOpenCases(r *Report, want string) {
 	p.Helper()
 	var got []string
 	for _, c := range r.OpenCases() {
@@ -113,7 +114,7 @@ func (p *testBank) file(name string) []byte {
 }
 
 // jointOnly freezes r and returns the number of alerts that the bank would not have found alone.
-func jointOnly(r *Result) int {
+func jointOnly(r *Report) int {
 	r.Freeze()
 	return r.Earned().Total.JointOnly.Sum()
 }
@@ -173,7 +174,7 @@ func TestExplicitAlertLimitIsNotExceeded(t *testing.T) {
 	p.alertLimit = 2
 	r := p.run("run-2026-01", "kabc", "kacb")
 	p.wantOpenCases(r, "k2025-12-03 a")
-	if got := r.earnedView().Unlisted; !slices.Equal(got, []string{"c"}) {
+	if got := r.renderer().earnedView().Unlisted; !slices.Equal(got, []string{"c"}) {
 		t.Errorf("the page names %q", got)
 	}
 	for _, text := range []string{string(r.html()), string(p.file("run-2026-01/cases.csv")), r.Explain(r.Accounts[0])} {
@@ -236,7 +237,7 @@ func TestEarnedWithDamagedOrMissingFiles(t *testing.T) {
 // unreadable.
 func TestComparisonNeedsAnOutcome(t *testing.T) {
 	p := newTestBank(t)
-	want := func(r *Result, shown bool) {
+	want := func(r *Report, shown bool) {
 		t.Helper()
 		page := string(r.html())
 		if strings.Contains(page, `id="earned"`) != shown || strings.Contains(page, `href="#earned"`) != shown {
@@ -263,7 +264,7 @@ func TestEarnedFollowsPreviousRuns(t *testing.T) {
 
 func TestTiesYieldNoJointOnlyAlerts(t *testing.T) {
 	r := thirtyAccounts(t, func(int) ledger.Score { return ledger.Score{Initial: 0.2, Final: 0.2} })
-	r.Limits.MinTurnover = new(0.0)
+	r.limits.MinTurnover = new(0.0)
 	if jointOnly(r) != 0 || r.Earned().Total.Both.Pending != 10 {
 		t.Errorf("%+v", r.Earned().Total)
 	}
@@ -301,7 +302,7 @@ func TestSmallCountsAreAttributedToChance(t *testing.T) {
 	p.capacity = 6
 	p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef")
 	p.labels = "a,SAR b,SAR c,SAR d,SAR e,SAR f,SAR"
-	if v := p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef").earnedView(); !v.Chance {
+	if v := p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef").renderer().earnedView(); !v.Chance {
 		t.Errorf("6 against a group that nobody has investigated: %+v", v)
 	}
 	p.labels = ""
@@ -309,7 +310,7 @@ func TestSmallCountsAreAttributedToChance(t *testing.T) {
 		p.labels += " " + id + ",cleared"
 	}
 	for reports, id := range strings.Split("abcdefg", "") {
-		if v := p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef").earnedView(); v.Chance != (reports < 6) {
+		if v := p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef").renderer().earnedView(); v.Chance != (reports < 6) {
 			t.Errorf("%d against 0: %+v", reports, v)
 		}
 		p.labels += " " + id + ",SAR"

@@ -22,7 +22,7 @@ func (r *Result) Find(id string) (Account, bool) {
 }
 
 // Explain describes what raised a's score and breaks the score down by source.
-func (r *Result) Explain(a Account) string {
+func (r *Report) Explain(a Account) string {
 	x := r.explainer()
 	text := x.rankLine(a) + "\n" + x.mainSource(a) + "\n"
 	for _, reason := range r.Reasons(a) {

@@ -6,14 +6,14 @@ import (
 	"riskprop/party/parallel"
 )
 
-// explainer puts the scores of a Result into words: the facts, reasons and headlines of alerts, and
-// the sections of [Result.Explain]. It does not modify the Result.
+// explainer puts the scores of a Report into words: the facts, reasons and headlines of alerts, and
+// the sections of [Report.Explain]. It does not modify the Report.
 type explainer struct {
-	*Result
+	*Report
 	*factCache
 }
 
-func (r *Result) explainer() explainer { return explainer{r, r.factCache} }
+func (r *Report) explainer() explainer { return explainer{r, r.factCache} }
 
 // factCache caches the bank-wide data needed to explain alerts. Each function computes its value on
 // first use and is safe for concurrent use.

@@ -65,7 +65,7 @@ type Member struct {
 }
 
 // Members returns the accounts of a case: its alerts, and then its counterparties.
-func (r *Result) Members(c *Case) []Member {
+func (r *Report) Members(c *Case) []Member {
 	list := make([]Member, 0, len(c.Alerts)+len(c.Counterparties))
 	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask int, reason string) {
 		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out,
@@ -171,7 +171,7 @@ func CaseColumns() (names []string) {
 }
 
 // writeCases writes cases.csv.
-func (r *Result) writeCases(to io.Writer) error {
+func (r renderer) writeCases(to io.Writer) error {
 	w := tabular.NewWriter(to)
 	w.Write(CaseColumns()...)
 	var row []string

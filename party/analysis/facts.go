@@ -83,7 +83,7 @@ func (k factKind) thresholds(typical, income, turnover float64) (least, strong f
 // [factKinds], except that the more striking of the payer and payee counts comes first.
 func (x explainer) behaviourFacts(a Account, account uint32) (list []fact) {
 	figures := x.book().figures(account, make(figures))
-	causes, _ := x.causes() // Result.Warnings reports the error
+	causes, _ := x.causes() // Report.Warnings reports the error
 	isRare := func(name string) bool {
 		all := x.distributions()[name]
 		below, _ := slices.BinarySearch(all, figures[name].value)

@@ -33,7 +33,7 @@ func outlierBooks() *books {
 
 // statedBehaviours lists the behaviours mentioned in the reasons for account id, with
 // "neighbour:<id>" for a neighbouring customer.
-func statedBehaviours(r *analysis.Result, id string) string {
+func statedBehaviours(r *analysis.Report, id string) string {
 	a, _ := r.Find(id)
 	var list []string
 	for _, text := range r.Reasons(a) {
@@ -49,7 +49,7 @@ func statedBehaviours(r *analysis.Result, id string) string {
 	return strings.Join(list, " ")
 }
 
-func withReasons(t *testing.T, b *books, text string) *analysis.Result {
+func withReasons(t *testing.T, b *books, text string) *analysis.Report {
 	t.Helper()
 	r := b.alone(t)
 	r.Folder = t.TempDir()
@@ -173,7 +173,7 @@ func TestNegativeRiskNamesNoNeighbour(t *testing.T) {
 	for _, a := range l.Accounts {
 		scores = append(scores, l.Rules.Score(a, -0.01))
 	}
-	r := analysis.Joint(m, consortium, l, l.Unmatched(), scores)
+	r := analysis.Draft(analysis.Joint(m, consortium, l, l.Unmatched(), scores))
 	lone, _ := r.Find("lone")
 	if text := strings.Join(r.Reasons(lone), " "); strings.Contains(text, "the customer") {
 		t.Error(text)

@@ -30,7 +30,7 @@ type frozen struct {
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 
 	// Listed has the accounts that a report of Month has listed as alerts. Each report extends it.
-	// It is nil if the month has no such record; see [Result.FreezeMonth].
+	// It is nil if the month has no such record; see [Report.freeze].
 	//
 	// If the latest report showed an account as cleared despite Known clearances, its value is the
 	// number of clearances at that time. Otherwise it is 0.
@@ -55,15 +55,14 @@ func readFrozen(run store.Run) (f frozen, state string) {
 	return f, stateRecorded
 }
 
-// Freeze records the open alerts of the joint and local rankings for [Result.Earned]. The cases can
-// then include alerts that only the local ranking selected. It does nothing if [Result.ReadHistory]
-// found existing results. Call it after setting Labels and Limits, and before [Result.Cases].
-func (r *Result) Freeze() { r.freeze(listingUnused) }
-
-func (r *Result) freeze(state listingState) {
-	if r.own.written {
-		return
-	}
+// freeze returns the alerts of a run that has no results yet; see [Options.Freeze].
+//
+// If monthly is set, it also continues the month's record of listed alerts, so that a clearance
+// closes only an alert that somebody could have seen. Without a complete record, there is no
+// telling which alerts were closed by people who had seen them. The month's clearances then close
+// alerts by their dates alone.
+func (r *Report) freeze(monthly bool, lastReport string) storedRun {
+	reports, complete := r.history.reportsOf(r.month(), lastReport)
 	f := frozen{Version: 1, Data: r.Run.Data.Digest, Month: r.month(), Known: make(map[string][]ledger.Outcome)}
 	if r.Run.Session != "" {
 		f.Joint, f.Local = r.openAlertIDs()
@@ -73,36 +72,33 @@ func (r *Result) freeze(state listingState) {
 			f.Known[id] = outcomes
 		}
 	}
-	if state == listingComplete {
-		f.Listed = make(map[string]int)
-		for id := range f.listedBy() {
-			f.Listed[id] = 0
-		}
-	}
 	// Add accounts with undated outcomes to Known. An undated clearance in Known is attributed to
 	// an earlier month, which reopens the alert. If this month already has a joint or local report,
 	// reuse that report's Known entries, so that alerts decided since then stay closed.
-	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
+	first := slices.IndexFunc(r.history.earlier, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
-	for id, outcome := range r.Labels.Outcomes {
+	for id, outcome := range r.labels.Outcomes {
 		_, own := r.ledger.Index(id) // do not retain former customers' ids in later months
 		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), undated) {
 			continue
 		}
 		if first >= 0 {
-			f.Known[id] = r.history[first].Known[id]
-		} else if state != listingLost {
+			f.Known[id] = r.history.earlier[first].Known[id]
+		} else if !monthly || complete {
 			f.Known[id] = r.outcomes(id)
 		}
 	}
-	r.own = storedRun{frozen: f, state: stateRecorded, written: true, run: r.own.run}
+	if monthly && complete {
+		f.continueListing(reports, r.ledger)
+	}
+	return storedRun{frozen: f, state: stateRecorded, written: true, run: r.history.own.run}
 }
 
 // openAlertIDs returns the ids of the open alerts in the joint and local rankings. The local list
 // is truncated to the length of the joint list. Both rankings break ties by id, so ties cause no
 // spurious differences. Accounts that start at 1 or were cleared earlier are omitted, since
 // neither ranking found them.
-func (r *Result) openAlertIDs() (joint, local []string) {
+func (r *Report) openAlertIDs() (joint, local []string) {
 	s := r.alerts()
 	for _, e := range s.Alerts {
 		if e.Status.Open() && e.ClearedEarlier == "" && !e.startsAtOne() {
@@ -111,7 +107,7 @@ func (r *Result) openAlertIDs() (joint, local []string) {
 	}
 	var open []*Account
 	for i, a := range r.Accounts {
-		isCandidate := r.Labels.Outcomes[a.ID] == "" && !a.startsAtOne()
+		isCandidate := r.labels.Outcomes[a.ID] == "" && !a.startsAtOne()
 		if isCandidate && a.Turnover() >= s.MinTurnover && r.Run.hasRisk(a.Alone()) {
 			open = append(open, &r.Accounts[i])
 		}
@@ -149,13 +145,13 @@ func (f frozen) listedBy() map[string]rankings {
 func (r *Result) month() string { return cmp.Or(r.Run.month(), r.ledger.Month()) }
 
 // outcomes returns an account's outcome history, even if the account no longer exists.
-func (r *Result) outcomes(id string) []ledger.Outcome {
-	return r.Labels.History[ledger.NormalizeID(id)]
+func (r *Report) outcomes(id string) []ledger.Outcome {
+	return r.labels.History[ledger.NormalizeID(id)]
 }
 
 // outcomesSince returns the account's outcomes that are not in f.Known. Dates cannot identify new
 // outcomes, since they refer to the payments rather than the decision.
-func (r *Result) outcomesSince(f frozen, id string) []ledger.Outcome {
+func (r *Report) outcomesSince(f frozen, id string) []ledger.Outcome {
 	list := slices.Clone(r.outcomes(id))
 	for _, known := range f.Known[id] {
 		if at := slices.Index(list, known); at >= 0 {
@@ -168,28 +164,28 @@ func (r *Result) outcomesSince(f frozen, id string) []ledger.Outcome {
 // earlierOutcome checks whether an account's outcome is not a decision on this month's alert. If
 // so, it returns the outcome's date or "undated"; otherwise it returns "". See
 // [Entry.ClearedEarlier].
-func (r *Result) earlierOutcome(id string) string {
+func (r *Report) earlierOutcome(id string) string {
 	if r.outcomes(id) == nil || r.isDecided(id) {
 		return ""
 	}
-	date := r.Labels.Dates[id]
+	date := r.labels.Dates[id]
 	switch {
 	case date <= ledger.BadDate:
 		return "undated"
-	case r.Labels.NoDay[id]:
+	case r.labels.NoDay[id]:
 		return strings.TrimSuffix(date.String(), "-15")
 	}
 	return date.String()
 }
 
 // isDecided reports whether an account's outcome is a decision on this month's alert.
-func (r *Result) isDecided(id string) bool {
-	month, reported := r.month(), r.Labels.Outcomes[id] == ledger.Reported
-	if r.own.Listed != nil && !reported {
+func (r *Report) isDecided(id string) bool {
+	month, reported := r.month(), r.labels.Outcomes[id] == ledger.Reported
+	if r.history.own.Listed != nil && !reported {
 		return r.isClosed(id)
 	}
 	forMonth := func(o ledger.Outcome) bool { return month != "" && o.Month() >= month }
 	undated := func(o ledger.Outcome) bool { return o.Reported == reported && (o.Month() == "" || month == "") }
 	return slices.ContainsFunc(r.outcomes(id), forMonth) ||
-		slices.ContainsFunc(r.outcomesSince(r.own.frozen, id), undated)
+		slices.ContainsFunc(r.outcomesSince(r.history.own.frozen, id), undated)
 }

@@ -21,7 +21,7 @@ func (m Member) nodeFields() []field {
 // graphML returns cases.graphml. Each row of cases.csv becomes its own node, so cases share no
 // nodes. Edges represent payments, with own funds as self-loops. See
 // https://graphml.graphdrawing.org for the format.
-func (r *Result) graphML() []byte {
+func (r renderer) graphML() []byte {
 	all := r.Cases()
 	before := make([]int, len(all)+1) // before[i] is the number of nodes preceding case i
 	for i, c := range all {
@@ -51,7 +51,7 @@ func appendKeys(text []byte, domain string, fields []field) []byte {
 }
 
 // component returns c's GraphML nodes and edges, numbering the nodes from before+1.
-func (r *Result) component(c *Case, before int) (nodes, edges []byte) {
+func (r renderer) component(c *Case, before int) (nodes, edges []byte) {
 	var out bytes.Buffer
 	numbers := make(map[ledger.Endpoint]int)
 	for i, m := range r.Members(c) {

@@ -123,7 +123,7 @@ func (x explainer) mainFact(a Account, customers []fact) fact {
 func (x explainer) initialFact(a Account) fact {
 	claim := "has an initial score of " + shortScore(a.Initial)
 	origin := "from the bank's data"
-	causes, _ := x.causes() // Result.Warnings reports the error
+	causes, _ := x.causes() // Report.Warnings reports the error
 	if x.scaled() {
 		origin = "after scaling to the banks' common mean"
 	} else if causes.modelScored(a) {

@@ -37,7 +37,7 @@ func salaried(employer ledger.Endpoint) *books {
 
 // withPeer returns the result of a joint run with a second bank, at which only the account named by
 // risky has a non-zero score.
-func (b *books) withPeer(t *testing.T, method, risky string) *analysis.Result {
+func (b *books) withPeer(t *testing.T, method, risky string) *analysis.Report {
 	t.Helper()
 	peer, p := newBooks(), config.Parameters{Method: method}
 	peer.rows = b.rows
@@ -49,7 +49,7 @@ func (b *books) withPeer(t *testing.T, method, risky string) *analysis.Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return analysis.Joint(m, consortium, l, joint.Matching, joint.Scores)
+	return analysis.Draft(analysis.Joint(m, consortium, l, joint.Matching, joint.Scores))
 }
 
 func TestHeadlineDoesNotBlameSalary(t *testing.T) {
@@ -95,7 +95,7 @@ func TestHeadlineKeepsReportedCustomer(t *testing.T) {
 	b.pay(atPeer("x"), customer("c7"), 600)
 	b.pay(customer("c7"), customer("c1"), 500)
 	r := b.withPeer(t, schema.Flow, "x")
-	r.Labels.Outcomes = b.outcomes
+	r.Labels().Outcomes = b.outcomes
 	if got := r.Cases()[0].Fact; got != raisedPrefix+"received 600 from x at there; paid 500 to the reported customer c1" {
 		t.Error(got)
 	}

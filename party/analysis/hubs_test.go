@@ -26,7 +26,7 @@ func TestWhichCounterpartiesMakeAHub(t *testing.T) {
 		if !maps.Equal(hubs.Counterparties, map[int]int{0: 4}) || hubs.Factor(0) != 0.5 || hubs.Factor(1) != 1 {
 			t.Errorf("%+v", hubs)
 		}
-		r := Alone(l, banks, nil)
+		r := Draft(Alone(l, banks, nil))
 		if a, _ := r.Find("a"); r.explainer().hubReason(a) != "" {
 			t.Error("a g of 0 was lowered")
 		}
@@ -72,12 +72,12 @@ func TestHubLimitScalesGAndItsParts(t *testing.T) {
 		t.Errorf("the runs differ in %v, or count other payments", got)
 	}
 	shown := func() bool {
-		return slices.ContainsFunc(before.settings(), func(r row) bool { return r.Name == "Hub limit" })
+		return slices.ContainsFunc(before.renderer().settings(), func(r row) bool { return r.Name == "Hub limit" })
 	}
 	if shown() || strings.Contains(string(before.Run.marshal()), "hub_limit") {
 		t.Error("a run without a limit mentions one")
 	}
-	before.previous = &previous{Run: r.Run}
+	before.history.previous = &Previous{Run: r.Run}
 	if !shown() {
 		t.Error("the limit of the previous run is not shown")
 	}

@@ -56,27 +56,3 @@ func Judge(scores []ledger.Score, labels map[string]string) Quality {
 	}
 	return q
 }
-
-// ReadLabels loads r.Labels for r's data folder. r must come from [Read].
-func (r *Result) ReadLabels() (err error) {
-	r.Labels, err = ReadLabels(r.Folder, r.ledger)
-	return err
-}
-
-// SetLabels sets r.Labels by calling read with r's ledger. r must come from [Read].
-func (r *Result) SetLabels(read func(*ledger.Ledger) ledger.Labels) { r.Labels = read(r.ledger) }
-
-// Concerns returns a function that reports whether an account's labels can affect r. That is the
-// case if the account is in the data or was an alert in a run loaded by [Result.ReadHistory].
-func (r *Result) Concerns() func(id string) bool {
-	alerts := make(map[string]bool)
-	for _, run := range r.history {
-		for id := range run.listedBy() {
-			alerts[ledger.NormalizeID(id)] = true
-		}
-	}
-	return func(id string) bool {
-		_, own := r.ledger.Index(id)
-		return own || alerts[ledger.NormalizeID(id)]
-	}
-}

@@ -15,13 +15,13 @@ import (
 func labelledPage(t *testing.T, lines string) (page, warnings string) {
 	t.Helper()
 	r := labelledResult(t, lines)
-	return requestTexts(t, r.ReportFiles(""))[store.ReportFile], strings.Join(r.Labels.Warnings.Texts(), "\n")
+	return requestTexts(t, r.ReportFiles(""))[store.ReportFile], strings.Join(r.Labels().Warnings.Texts(), "\n")
 }
 
-func labelledResult(t *testing.T, lines string) *analysis.Result {
+func labelledResult(t *testing.T, lines string) *analysis.Report {
 	t.Helper()
 	r := requestSample(t)
-	r.Limits.Capacity = 4
+	r.Limits().Capacity = 4
 	r.Folder = filepath.Dir(requestFile(t, store.LabelsFile, "id,label,date\n"+strings.ReplaceAll(lines, " ", "\n")))
 	if err := r.ReadLabels(); err != nil {
 		t.Fatal(err)

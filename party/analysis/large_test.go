@@ -16,7 +16,7 @@ import (
 
 // randomResult returns the result for a bank with random payments. That bank and each of the other
 // two have one hub account.
-func randomResult(t *testing.T, rules ledger.Rules, size int) *Result {
+func randomResult(t *testing.T, rules ledger.Rules, size int) *Report {
 	random, banks := rand.New(rand.NewPCG(1, 2)), []string{"alice", "bob", "outside"}
 	accounts := []byte("id,risk_score\n")
 	for i := range size {
@@ -33,7 +33,7 @@ func randomResult(t *testing.T, rules ledger.Rules, size int) *Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Alone(l, banks[:2], []float64{0.5, 0.4})
+	return Draft(Alone(l, banks[:2], []float64{0.5, 0.4}))
 }
 
 var bothMethods = []ledger.Rules{{Reconcile: true, OwnFunds: true, Outside: true},
@@ -47,7 +47,7 @@ func TestFilesDoNotDependOnProcessors(t *testing.T) {
 		for i, processors := range []int{1, 5} {
 			runtime.GOMAXPROCS(processors)
 			r := randomResult(t, rules, 4200)
-			r.Limits = Limits{Alerts: 8, Top: 20}
+			r.limits = Limits{Alerts: 8, Top: 20}
 			for _, f := range r.Files("") {
 				if f.Text == nil {
 					texts[i].Write(f.Data)

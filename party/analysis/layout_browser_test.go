@@ -29,13 +29,13 @@ func widePage(t *testing.T, format string) []byte {
 	l := read(t, ledgertest.Rules().Itemized(), accounts, payments)
 	run := Run{Session: "run-2026-11", Banks: banks, Delta: []float64{0.5}, Periods: 1}
 	previous := t.TempDir()
-	if err := newResult(run, l, scores).Write(previous); err != nil {
+	if err := Draft(newResult(run, l, scores)).Write(previous); err != nil {
 		t.Fatal(err)
 	}
 	run.AlertShare = 0.5
-	r := newResult(run, l, scores)
+	r := Draft(newResult(run, l, scores))
 	labels := fmt.Sprintf("id,label,date\n%s,reported,2026-09-12\n%s,cleared,2026-10-12\n", id(0), id(1))
-	r.Labels = ledger.ReadJournal(ledger.File{Data: []byte(labels)}, ledger.JournalFormat{}).Labels(l)
+	r.labels = ledger.ReadJournal(ledger.File{Data: []byte(labels)}, ledger.JournalFormat{}).Labels(l)
 	if err := r.Follow(previous); err != nil {
 		t.Fatal(err)
 	}

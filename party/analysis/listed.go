@@ -10,41 +10,30 @@ import (
 	"riskprop/party/store"
 )
 
-// listingState is the state of a month's record of listed alerts before a new report.
-type listingState int
-
-const (
-	listingUnused   listingState = iota // the report is not one of "riskprop monthly"
-	listingComplete                     // the month's reports, if any, have all recorded their alerts
-	listingLost                         // the month has had a report whose alerts are unknown
-)
-
-// FreezeMonth is like [Result.Freeze], for a report of "riskprop monthly". It also continues the
-// month's record of listed alerts, so that a clearance closes only an alert that somebody could
-// have seen. lastReport is the folder name of the month's latest report, or "" if there was none.
-//
-// Without a complete record, there is no telling which alerts were closed by people who had seen
-// them. The month's clearances then close alerts by their dates alone.
-func (r *Result) FreezeMonth(lastReport string) {
-	reports := without(r.history, func(s storedRun) bool { return s.month() != r.month() || !s.written })
+// reportsOf returns the earlier reports of month, and whether all of them still have their record
+// of listed alerts. See [Options.LastReport] for lastReport.
+func (h History) reportsOf(month, lastReport string) (reports []storedRun, complete bool) {
+	reports = without(h.earlier, func(s storedRun) bool { return s.month() != month || !s.written })
 	isLast := func(s storedRun) bool { return filepath.Base(s.run.Dir) == lastReport }
 	removed := lastReport != "" && !slices.ContainsFunc(reports, isLast)
-	if removed || slices.ContainsFunc(reports, func(s storedRun) bool { return s.Listed == nil }) {
-		r.freeze(listingLost)
-	} else {
-		r.freeze(listingComplete)
-	}
-	if r.own.Listed == nil {
-		return
+	return reports, !removed && !slices.ContainsFunc(reports, func(s storedRun) bool { return s.Listed == nil })
+}
+
+// continueListing begins f's record of listed alerts with its frozen alerts and those of the month's
+// earlier reports. l has the current spelling of the ids.
+func (f *frozen) continueListing(reports []storedRun, l *ledger.Ledger) {
+	f.Listed = make(map[string]int)
+	for id := range f.listedBy() {
+		f.Listed[id] = 0
 	}
 	for _, s := range reports {
 		for stored, closedWith := range s.Listed {
 			id := stored
-			if at, found := r.ledger.Find(stored); found { // a corrected export may spell the id differently
-				id = r.ledger.Accounts[at].ID
+			if at, found := l.Find(stored); found { // a corrected export may spell the id differently
+				id = l.Accounts[at].ID
 			}
-			r.own.list(id, s.Known[stored])
-			r.own.Listed[id] = max(r.own.Listed[id], closedWith)
+			f.list(id, s.Known[stored])
+			f.Listed[id] = max(f.Listed[id], closedWith)
 		}
 	}
 }
@@ -66,7 +55,7 @@ func (f *frozen) list(id string, known []ledger.Outcome) {
 
 // listAlerts adds r's alerts to f, if f has a record of listed alerts. It reports whether f has
 // changed.
-func (r *Result) listAlerts(f *frozen) bool {
+func (r *Report) listAlerts(f *frozen) bool {
 	if f.Listed == nil {
 		return false
 	}
@@ -86,38 +75,46 @@ func (r *Result) listAlerts(f *frozen) bool {
 }
 
 // RecordAlerts adds alerts that no report of the month has listed yet to the [store.FrozenFile] of
-// a result from [Read]. Call it before [Result.ReportFiles], so that an interruption cannot leave a
-// report whose alerts the next one opens again.
-func (r *Result) RecordAlerts() error {
-	if r.own.Listed == nil {
-		return nil
+// a result from [Read]. It returns the report whose page relies on that record, or r on failure.
+// Thus an interruption cannot leave a page whose alerts the next one opens again.
+func (r *Report) RecordAlerts() (*Report, error) {
+	if r.history.own.Listed == nil {
+		return r, nil
 	}
 	defer disk.LockFolder(r.RunFolder)()
 	f, _ := readFrozen(r.Run.storedIn(r.RunFolder)) // another report may have extended it meanwhile
 	if r.listAlerts(&f) {
 		out := disk.Output{Dir: r.RunFolder, Private: true, Shared: true}
 		if err := out.Write(disk.File{Path: r.Run.FileName(store.FrozenFile), Data: marshal(f)}); err != nil {
-			return err
+			return r, err
 		}
 	}
-	r.listAlerts(&r.own.frozen)
-	return nil
+	return r.withAlertsListed(), nil
+}
+
+// withAlertsListed returns a copy of r whose record of listed alerts includes r's alerts.
+func (r *Report) withAlertsListed() *Report {
+	listed := *r
+	listed.history.own.Listed = maps.Clone(r.history.own.Listed)
+	listed.history.own.Known = maps.Clone(r.history.own.Known)
+	r.listAlerts(&listed.history.own.frozen)
+	return &listed
 }
 
 // isClosed reports whether account id has a clearance that was added after a report of this month
 // had listed it. The clearance must not be about an earlier month, unless it repeats a known one.
-func (r *Result) isClosed(id string) bool {
+func (r *Report) isClosed(id string) bool {
 	all := clearances(r.outcomes(id))
-	if !r.own.lists(id) {
+	if !r.history.own.lists(id) {
 		return slices.ContainsFunc(all, func(o ledger.Outcome) bool { return o.OnPage && o.Month() == r.month() })
 	}
 	forMonth := func(o ledger.Outcome) bool { return o.Month() == "" || o.Month() >= r.month() }
 	// Once a copy of a known line has closed the alert, correcting that line must not reopen it.
-	if n := r.own.Listed[id]; n > 0 && len(all) >= n && slices.ContainsFunc(all, forMonth) {
+	if n := r.history.own.Listed[id]; n > 0 && len(all) >= n && slices.ContainsFunc(all, forMonth) {
 		return true
 	}
-	return slices.ContainsFunc(clearances(r.outcomesSince(r.own.frozen, id)), func(o ledger.Outcome) bool {
-		return forMonth(o) || slices.Contains(r.own.Known[id], o)
+	return slices.ContainsFunc(clearances(r.outcomesSince(r.history.own.frozen, id)), func(o ledger.Outcome) bool {
+		return forMonth(o) || slices.Contains(r.history.own.Known[id], o)
 	})
 }
 

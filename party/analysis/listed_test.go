@@ -26,7 +26,7 @@ func newMonthlyBank(t *testing.T) *testBank {
 }
 
 // report writes a report in which both rankings list the accounts in the given order.
-func (p *testBank) report(folder, ranking string) *Result { return p.run(folder, ranking, ranking) }
+func (p *testBank) report(folder, ranking string) *Report { return p.run(folder, ranking, ranking) }
 
 func TestOnlyLaterClearanceClosesAlert(t *testing.T) {
 	long.Gate(t)
@@ -107,14 +107,15 @@ func TestConcurrentReportsRecordAllAlerts(t *testing.T) {
 	p := newMonthlyBank(t)
 	p.report(jointMarch, "abcdef")
 	first := p.file(jointMarch + "/alerts.json")
-	var reports []*Result
+	var reports []*Report
 	for _, p.alertLimit = range []int{5, 3} {
 		r := p.report(jointMarch, "abcdef")
 		p.check(os.WriteFile(filepath.Join(r.RunFolder, "alerts.json"), first, 0o600)) // as both have read it
 		reports = append(reports, r)
 	}
 	for _, r := range reports {
-		p.check(r.RecordAlerts())
+		_, err := r.RecordAlerts()
+		p.check(err)
 	}
 	p.labels = "e,cleared,2026-03"
 	p.alertLimit = 5
@@ -186,8 +187,8 @@ func TestReopenedAlertCountsAsOpen(t *testing.T) {
 	if page := string(r.html()); strings.Contains(page, `class="status cleared"`) {
 		t.Error("the page shows a cleared alert")
 	}
-	if !slices.Equal(r.own.Joint, []string{"b", "d"}) || !slices.Equal(r.own.Local, r.own.Joint) {
-		t.Errorf("the frozen lists are %q and %q", r.own.Joint, r.own.Local)
+	if own := r.history.own; !slices.Equal(own.Joint, []string{"b", "d"}) || !slices.Equal(own.Local, own.Joint) {
+		t.Errorf("the frozen lists are %q and %q", own.Joint, own.Local)
 	}
 }
 

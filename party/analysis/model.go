@@ -75,7 +75,7 @@ func (r *Result) readCauses() (causeMap, error) {
 
 // ModelWarning returns a warning if the initial scores come from a model that its training found to
 // be hardly better than chance. Otherwise it returns "".
-func (r *Result) ModelWarning() string {
+func (r *Report) ModelWarning() string {
 	if r.Folder == "" || !store.Exists(filepath.Join(r.Folder, store.WeakModelFile)) {
 		return ""
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // exampleResult returns bob's result for the built-in example, with all periods merged into one.
-func exampleResult(t *testing.T, p config.Parameters) *Result {
+func exampleResult(t *testing.T, p config.Parameters) *Report {
 	t.Helper()
 	names := []string{"alice", "bob", "charlie"}
 	var ledgers []*ledger.Ledger
@@ -34,7 +34,7 @@ func exampleResult(t *testing.T, p config.Parameters) *Result {
 	}
 	bob := plain.Join(ledgers).Run(plain.Options{Delta: p.Deltas(), Periods: 1, Noise: p.Noise, Seed: 1,
 		OpenShare: p.OpenShare, AlertShare: p.AlertShare})[1]
-	return Joint(m, names, ledgers[1], bob.Matching, bob.Scores)
+	return Draft(Joint(m, names, ledgers[1], bob.Matching, bob.Scores))
 }
 
 // A score's components are non-negative and sum to the score. Local scores and ranks match a
@@ -48,7 +48,7 @@ func TestScoreComponentsInRange(t *testing.T) {
 		"a quarter":     {Method: schema.Neighbourhood, OpenShare: 0.25},
 	} {
 		r := exampleResult(t, p)
-		baseline, below := Alone(r.ledger, r.Run.Banks, r.Run.Delta), 0
+		baseline, below := Draft(Alone(r.ledger, r.Run.Banks, r.Run.Delta)), 0
 		for _, a := range r.Accounts {
 			if min(a.Self, a.OwnBank, a.OtherBanks) < 0 || !(math.Abs(a.Self+a.OwnBank+a.OtherBanks-a.Final) <= 1e-13) {
 				t.Errorf("%s: parts of %+v", name, a)
@@ -100,7 +100,7 @@ func TestNeighbourhoodFile(t *testing.T) {
 // starResult returns a result in which account id has two counterparties at its own bank and three
 // at others. Of the latter, x is both payer and payee, and the payment to z is unconfirmed. The
 // joint score of e is not released, and that of w is withheld.
-func starResult(t *testing.T, id string) *Result {
+func starResult(t *testing.T, id string) *Report {
 	t.Helper()
 	p := config.Parameters{Method: schema.Neighbourhood, Noise: 0.05, OpenShare: 0.75}
 	l := read(t, p.Rules(), id+",0.25,\nb,1,\ne,0,\nw,0.5,\n", strings.ReplaceAll("b,here,a,here,16,0,\na,here,w,here,1,0,\n"+
@@ -120,7 +120,7 @@ func starResult(t *testing.T, id string) *Result {
 			scores[i] = ledger.Score{ID: a.ID, Initial: a.Score, Withheld: true}
 		}
 	}
-	return Joint(m, banks, l, matching, scores)
+	return Draft(Joint(m, banks, l, matching, scores))
 }
 
 // Counterparties includes payments in both directions. The contributions of the bank's own accounts
@@ -167,9 +167,9 @@ func TestNeighbourhoodReport(t *testing.T) {
 // Already reported accounts rank highest, but must not use up the limit on open alerts.
 func TestReportedAccountsDoNotUseAlertLimit(t *testing.T) {
 	r := exampleResult(t, config.Parameters{Method: schema.Neighbourhood})
-	r.Labels.Outcomes, r.Limits = make(map[string]string), Limits{Alerts: 5, MinTurnover: new(0.0)}
+	r.labels.Outcomes, r.limits = make(map[string]string), Limits{Alerts: 5, MinTurnover: new(0.0)}
 	for _, a := range r.Accounts[:12] {
-		r.Labels.Outcomes[a.ID] = ledger.Reported
+		r.labels.Outcomes[a.ID] = ledger.Reported
 	}
 	for i, a := range r.Accounts {
 		e := r.work().entry(r, a)

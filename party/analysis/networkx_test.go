@@ -52,11 +52,11 @@ type loadedGraph struct {
 	Components [][]int               // case numbers in each connected component
 }
 
-func networkx(t *testing.T, r *Result) (g loadedGraph) {
+func networkx(t *testing.T, r *Report) (g loadedGraph) {
 	t.Helper()
 	var messages bytes.Buffer
 	c := exec.CommandContext(t.Context(), python, "-I", "-X", "utf8", "-c", loadGraph)
-	c.Stdin, c.Stderr = bytes.NewReader(r.graphML()), &messages
+	c.Stdin, c.Stderr = bytes.NewReader(r.renderer().graphML()), &messages
 	out, err := c.Output()
 	// This check also catches an interpreter that is missing or, as on macOS, a stub that always
 	// fails.
@@ -73,10 +73,10 @@ func networkx(t *testing.T, r *Result) (g loadedGraph) {
 }
 
 // caseNodes converts the rows of cases.csv to the nodes that networkx is expected to load.
-func caseNodes(t *testing.T, r *Result) (nodes []attributes) {
+func caseNodes(t *testing.T, r *Report) (nodes []attributes) {
 	t.Helper()
 	var text bytes.Buffer
-	if err := r.writeCases(&text); err != nil {
+	if err := r.renderer().writeCases(&text); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(&text).ReadAll()
@@ -143,7 +143,7 @@ func TestNetworkx(t *testing.T) {
 
 func TestNetworkxWithoutCases(t *testing.T) {
 	long.NoRace(t)
-	r := newResult(Run{Delta: []float64{0.5}, Periods: 1}, read(t, ledger.Rules{}, "", ""), nil)
+	r := Draft(newResult(Run{Delta: []float64{0.5}, Periods: 1}, read(t, ledger.Rules{}, "", ""), nil))
 	if g := networkx(t, r); len(g.Nodes)+len(g.Edges)+len(g.Components) > 0 {
 		t.Errorf("%+v", g)
 	}

@@ -18,5 +18,5 @@ func asWritten(warn store.Warn) tableReader {
 }
 
 // OriginalWarning returns a warning if [Read] has used the original of a changed scores.csv, and
-// otherwise "". It is not among [Result.Warnings], which are part of the report.
+// otherwise "". It is not among [Report.Warnings], which are part of the report.
 func (r *Result) OriginalWarning() string { return r.originalWarning }

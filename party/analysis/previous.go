@@ -14,8 +14,8 @@ import (
 	"riskprop/party/store"
 )
 
-// previous describes the run that precedes a result.
-type previous struct {
+// Previous describes the run that precedes a result.
+type Previous struct {
 	Run      Run
 	Name     string // display name
 	Recorded bool   // whether alerts were read from cases.csv rather than inferred from ranks
@@ -25,7 +25,7 @@ type previous struct {
 }
 
 // folder returns the run's folder, or "" if p is nil.
-func (p *previous) folder() string { return cmp.Or(p, new(previous)).dir }
+func (p *Previous) folder() string { return cmp.Or(p, new(Previous)).dir }
 
 // standing is an account's rank and alert status in the previous run.
 type standing struct {
@@ -34,7 +34,7 @@ type standing struct {
 }
 
 // of returns the standing of account id. p may be nil.
-func (p *previous) of(id string) standing {
+func (p *Previous) of(id string) standing {
 	if p == nil {
 		return standing{}
 	}
@@ -76,28 +76,28 @@ func (r *Result) compareRuns(a, b store.Run) int {
 	return cmp.Or(a.Rank()-b.Rank(), sameMethod(a)-sameMethod(b), store.Compare(a, b))
 }
 
-// ErrOtherAccounts is wrapped by [Result.Follow] if the two runs have no account in common.
+// ErrOtherAccounts is wrapped by [Result.ReadPrevious] if the two runs have no account in common.
 var ErrOtherAccounts = errors.New("no accounts in common with this run")
 
-// Follow links r to an earlier run of the bank, whose scores.csv or folder is path. Open alerts
-// that were also alerts in that run are marked as repeated. A table that has changed is read from
-// its original, with a call of r.Warn. If cases.csv is missing or unreadable and has no original,
-// the alerts are estimated from the scores. Errors may contain account ids.
-func (r *Result) Follow(path string) error {
+// ReadPrevious reads an earlier run of the bank, whose scores.csv or folder is path. A report marks
+// open alerts that were also alerts in that run as repeated. A table that has changed is read from
+// its original, with a call of warn, if set. If cases.csv is missing or unreadable and has no
+// original, the alerts are estimated from the scores. Errors may contain account ids.
+func (r *Result) ReadPrevious(path string, warn store.Warn) (*Previous, error) {
 	path = findScores(path)
 	dir := filepath.Dir(path)
-	run, scores, err := readStored(path, asWritten(r.Warn))
+	run, scores, err := readStored(path, asWritten(warn))
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case run.Bank != r.Run.Bank:
-		return fmt.Errorf("%s belongs to %s: specify an earlier run of %s",
+		return nil, fmt.Errorf("%s belongs to %s: specify an earlier run of %s",
 			dir, human.Printable(run.Bank), human.Printable(r.Run.Bank))
 	case r.Run.month() != "" && run.month() > r.Run.month():
-		return fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
+		return nil, fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
 	}
-	alerts := r.readAlerts(filepath.Join(dir, run.FileName(store.CasesFile)), scores)
-	p := &previous{Run: run, Name: cmp.Or(run.Parameters["covers"], run.month(), dir), Recorded: alerts != nil,
+	alerts := readAlerts(filepath.Join(dir, run.FileName(store.CasesFile)), scores, warn)
+	p := &Previous{Run: run, Name: cmp.Or(run.Parameters["covers"], run.month(), dir), Recorded: alerts != nil,
 		current: r.ledger, accounts: make([]standing, len(r.ledger.Accounts))}
 	current := make([]ledger.Score, len(r.ledger.Accounts))
 	for i, a := range r.ledger.Accounts {
@@ -105,7 +105,7 @@ func (r *Result) Follow(path string) error {
 	}
 	both := [2][]ledger.Score{current, scores}
 	if err := alignIDs([2]string{"this run", path}, both, run.Data == r.Run.Data); err != nil {
-		return unusable(err)
+		return nil, unusable(err)
 	}
 	joint, ranks := openRanking(scores), make([]int, len(scores))
 	parallel.Each(len(scores), stride, func(i int) { ranks[i], _ = joint.of(scores[i].Final) })
@@ -128,11 +128,10 @@ func (r *Result) Follow(path string) error {
 		shared++
 	}
 	if shared == 0 && len(scores) > 0 && len(current) > 0 {
-		return fmt.Errorf("%s has %w: specify a run with the same account ids", path, ErrOtherAccounts)
+		return nil, fmt.Errorf("%s has %w: specify a run with the same account ids", path, ErrOtherAccounts)
 	}
-	r.previous = p
 	p.dir, err = filepath.Abs(dir)
-	return err
+	return p, err
 }
 
 // inferAlerts estimates from scores which accounts were alerts under the default [Limits]. The
@@ -161,9 +160,9 @@ func inferAlerts(run Run, scores []ledger.Score) map[int]bool {
 // readAlerts returns the alerts in the cases.csv at path as indices into scores, which must be
 // sorted by id. It returns nil if the file is missing, and warns and returns nil if it is
 // unreadable.
-func (r *Result) readAlerts(path string, scores []ledger.Score) map[int]bool {
+func readAlerts(path string, scores []ledger.Score, warn store.Warn) map[int]bool {
 	alerts := make(map[int]bool)
-	err := eachRow(path, asWritten(r.Warn), []string{"id", "role"}, 2, func(cells []string) error {
+	err := eachRow(path, asWritten(warn), []string{"id", "role"}, 2, func(cells []string) error {
 		if alert, err := isAlert(cells[1]); !alert {
 			return err
 		}
@@ -180,8 +179,8 @@ func (r *Result) readAlerts(path string, scores []ledger.Score) map[int]bool {
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // the cause may quote an id or a note
 		err = fmt.Errorf("%s: the role is invalid, or the account is not in that run's scores", value.Where)
 	}
-	if !errors.Is(err, fs.ErrNotExist) && r.Warn != nil {
-		r.Warn("%v; until this is corrected, that run's alerts are estimated from its scores", err)
+	if !errors.Is(err, fs.ErrNotExist) && warn != nil {
+		warn("%v; until this is corrected, that run's alerts are estimated from its scores", err)
 	}
 	return nil
 }

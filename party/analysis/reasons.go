@@ -89,13 +89,13 @@ func (x explainer) grounds(a Account) *grounds {
 // Reasons returns sentences explaining why a is worth investigating: the main cause of its score,
 // further facts about its payments, and the other banks' contribution. Behaviour that did not raise
 // the model's score is marked as unusual.
-func (r *Result) Reasons(a Account) []string {
+func (r *Report) Reasons(a Account) []string {
 	x := r.explainer()
 	return x.reasons(a, x.facts(a))
 }
 
-// MainReason returns the first of a's [Result.Reasons], without any example of its payments.
-func (r *Result) MainReason(a Account) string {
+// MainReason returns the first of a's [Report.Reasons], without any example of its payments.
+func (r *Report) MainReason(a Account) string {
 	x := r.explainer()
 	facts := x.facts(a)
 	facts[0].example = ""
@@ -108,9 +108,9 @@ func (x explainer) reasons(a Account, facts []fact) (list []string) {
 		list = append(list, f.sentence+f.example)
 		weighed = weighed || f.weighed
 	}
-	causes, _ := x.causes() // Result.Warnings reports the error
+	causes, _ := x.causes() // Report.Warnings reports the error
 	switch {
-	case x.Labels.Outcomes[a.ID] == ledger.Reported:
+	case x.labels.Outcomes[a.ID] == ledger.Reported:
 		list = slices.Insert(list, 0, "It has been reported.")
 	case causes[a.ID] != nil && !weighed:
 		list = append(list, "The bank's model weighed other behaviour, which reasons.csv lists.")
@@ -250,7 +250,7 @@ func (x explainer) reportedFact(a Account, account uint32) []fact {
 	who := ""
 	for _, i := range b.rows.Of(account) {
 		e := b.Endpoints[otherSide(b.List[i], account)]
-		if e.Bank == x.Run.Bank && e.ID != a.ID && x.Labels.Outcomes[e.ID] == ledger.Reported {
+		if e.Bank == x.Run.Bank && e.ID != a.ID && x.labels.Outcomes[e.ID] == ledger.Reported {
 			reported[e] = true
 			who = "the reported customer " + x.name(e)
 		}
@@ -269,7 +269,7 @@ func (x explainer) reportedFact(a Account, account uint32) []fact {
 // nil if that customer is reported.
 func (x explainer) neighbourFact(a Account, account uint32) []fact {
 	e := x.neighbour(a, account)
-	if e.ID == "" || x.Labels.Outcomes[e.ID] == ledger.Reported {
+	if e.ID == "" || x.labels.Outcomes[e.ID] == ledger.Reported {
 		return nil
 	}
 	customer := x.book().accounts[x.book().number(e.ID)]

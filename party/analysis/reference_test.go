@@ -20,7 +20,7 @@ var (
 
 // renderCases writes r's cases.csv. It returns the file's path and the --case arguments shown in
 // the HTML report.
-func renderCases(t *testing.T, r *analysis.Result) (path string, pasted []string) {
+func renderCases(t *testing.T, r *analysis.Report) (path string, pasted []string) {
 	t.Helper()
 	files := requestTexts(t, r.ReportFiles(""))
 	for _, m := range pastedCase.FindAllStringSubmatch(files[store.ReportFile], -1) {
@@ -42,7 +42,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 		seen, meanings := make(map[string]map[string]bool), make(map[string]string)
 		for range 6 {
 			r := b.alone(t)
-			r.Limits = analysis.Limits{Alerts: 6 + random.IntN(3), Ask: 5 + random.IntN(4)}
+			*r.Limits() = analysis.Limits{Alerts: 6 + random.IntN(3), Ask: 5 + random.IntN(4)}
 			path, pasted := renderCases(t, r)
 			today := make(map[string]bool) // alert sets of current cases with accounts to ask about
 			for _, c := range r.Cases() {
@@ -62,7 +62,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 				}
 			}
 			for name, alerts := range seen {
-				files, notes, err := r.RequestsFor(path, []string{name}, false)
+				files, notes, err := r.Requests().RequestsFor(path, []string{name}, false)
 				if (err == nil) != today[fmt.Sprint(alerts)] {
 					t.Fatalf("seed %d: %s gives %v", seed, name, err)
 				}
@@ -104,11 +104,11 @@ func twoCaseBooks() *books {
 func TestReferenceIsChecked(t *testing.T) {
 	t.Parallel()
 	r, small := twoCaseBooks().alone(t), twoCaseBooks().alone(t)
-	small.Limits.Alerts = 1
+	small.Limits().Alerts = 1
 	path, pasted := renderCases(t, r)
 	reference := r.Cases()[0].Reference
-	try := func(r *analysis.Result, name string) error {
-		_, _, err := r.RequestsFor(path, []string{name}, false)
+	try := func(r *analysis.Report, name string) error {
+		_, _, err := r.Requests().RequestsFor(path, []string{name}, false)
 		return err
 	}
 	for i := range pasted[0] {
@@ -135,7 +135,7 @@ func TestReferenceIsChecked(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	_, notes, err := r.RequestsFor(path, []string{"1"}, false)
+	_, notes, err := r.Requests().RequestsFor(path, []string{"1"}, false)
 	if err != nil || len(notes) != 1 || !strings.Contains(notes[0], reference+", with a, c") {
 		t.Errorf("a number gives %q and %v", notes, err)
 	}
@@ -154,13 +154,14 @@ func TestMainPayerAndPayeeAreAskedAbout(t *testing.T) {
 		b.pay(elsewhere("employer"), customer(fmt.Sprint("worker", i)), 8000)
 	}
 	r := b.alone(t)
-	r.Limits.Ask = 1
+	r.Limits().Ask = 1
 	if got, want := fmt.Sprint(r.Cases()[1].Ask), "[{@far false [to=b]} {there true [+from=b]}]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	path, pasted := renderCases(t, r)
 	for _, all := range []bool{false, true} {
-		if _, notes, err := r.RequestsFor(path, pasted[1:], all); strings.Contains(fmt.Sprint(notes), "second") != all {
+		if _, notes, err := r.Requests().RequestsFor(path, pasted[1:], all); strings.Contains(fmt.Sprint(notes),
+			"second") != all {
 			t.Errorf("all = %v gives %q and %v", all, notes, err)
 		}
 	}

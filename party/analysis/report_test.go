@@ -19,7 +19,7 @@ import (
 
 // sample returns a result with two cases and one withheld score. It embeds text in account ids and
 // a label to simulate untrusted input.
-func sample(t *testing.T, text string) *Result {
+func sample(t *testing.T, text string) *Report {
 	t.Helper()
 	text = strings.Map(func(c rune) rune { // ids cannot contain control characters
 		if c < ' ' {
@@ -35,10 +35,10 @@ func sample(t *testing.T, text string) *Result {
 		quoted+`x",there,`+quoted+`b",here,45,0,`+"\n"+quoted+`a",here,c,here,10,0,`+"\n")
 	scores := []ledger.Score{{ID: text + "a", Initial: 0.8, Final: 0.8}, {ID: text + "b", Initial: 0.1, Final: 0.5}, {ID: "c", Initial: 0.2, Withheld: true},
 		{ID: "d", Initial: 0.01, Final: 0.01}}
-	r := newResult(Run{Session: "run", Consortium: "e3cb-f2d3", Banks: banks, Delta: []float64{0.5}, Periods: 1,
+	r := Draft(newResult(Run{Session: "run", Consortium: "e3cb-f2d3", Banks: banks, Delta: []float64{0.5}, Periods: 1,
 		LeftOut:    LeftOut{Peers: []Peer{{"there", 3, 0, 2, 1}, {"yonder", 3, 1, 2, 3}}},
-		Parameters: map[string]string{"covers": "2026-Q4"}}, l, scores)
-	r.Labels.ByID = map[string]string{text + "b": "layer" + text}
+		Parameters: map[string]string{"covers": "2026-Q4"}}, l, scores))
+	r.labels.ByID = map[string]string{text + "b": "layer" + text}
 	return r
 }
 
@@ -87,7 +87,8 @@ func TestReport(t *testing.T) {
 		t.Errorf("a bank alone learns nothing about others, and δ is 0.8: %s", text)
 	}
 	l := read(t, ledger.Rules{}, "", "")
-	pagetest.Check(t, newResult(Run{Delta: []float64{0.5}, Periods: 1}, l, nil).html()) // a bank without accounts
+	pagetest.Check(t, Draft(newResult(Run{Delta: []float64{0.5}, Periods: 1}, l,
+		nil)).html()) // a bank without accounts
 }
 
 // The explanation must cover risk from other banks that arrives indirectly, through another of the
@@ -114,10 +115,11 @@ func TestExplanationShowsAllScoreComponents(t *testing.T) {
 func TestOutsidePaymentsFollowRules(t *testing.T) {
 	for included, want := range map[bool]int{true: 0, false: 1} {
 		l := read(t, ledger.Rules{Outside: included}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
-		r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}})
+		r := Draft(newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a",
+			Initial: 0.5, Final: 0.5}}))
 		name := "rows with payments from non-participating banks, which " + outsideTreatment(r.Run.Rules)
-		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rowCounts(), row{name, "1"}) {
-			t.Errorf("outside counts: %t, %+v, %+v", included, r.Run.LeftOut, r.rowCounts())
+		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.renderer().rowCounts(), row{name, "1"}) {
+			t.Errorf("outside counts: %t, %+v, %+v", included, r.Run.LeftOut, r.renderer().rowCounts())
 		}
 	}
 }
@@ -151,7 +153,7 @@ func TestSize(t *testing.T) {
 	}
 	l := read(t, ledger.Rules{}, accounts.String(), transactions.String())
 	dir := t.TempDir()
-	if err := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Write(dir); err != nil {
+	if err := Draft(newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)).Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	files, err := os.ReadDir(dir)
@@ -173,7 +175,7 @@ func TestSize(t *testing.T) {
 
 // thirtyAccounts returns a result with 30 accounts, the last of which received a payment from
 // another bank.
-func thirtyAccounts(t *testing.T, score func(i int) ledger.Score) *Result {
+func thirtyAccounts(t *testing.T, score func(i int) ledger.Score) *Report {
 	t.Helper()
 	var accounts strings.Builder
 	var scores []ledger.Score
@@ -184,7 +186,7 @@ func thirtyAccounts(t *testing.T, score func(i int) ledger.Score) *Result {
 		scores = append(scores, s)
 	}
 	l := read(t, ledgertest.Rules(), accounts.String(), "x,there,a29,here,10,0,\n")
-	return newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
+	return Draft(newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores))
 }
 
 func TestReportSeparatesThousandsInCounts(t *testing.T) {
@@ -218,7 +220,7 @@ func TestJointOnlyIgnoresWithheldScores(t *testing.T) {
 		}
 		return ledger.Score{Initial: x, Final: x}
 	})
-	if r.Limits.MinTurnover = new(0.0); jointOnly(r) != 1 {
+	if r.limits.MinTurnover = new(0.0); jointOnly(r) != 1 {
 		t.Errorf("%d unseen", jointOnly(r))
 	}
 }

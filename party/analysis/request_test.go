@@ -66,7 +66,7 @@ H1,here,T1,there,20.2500,,1,2026-11-09,there
 
 // requestResult computes bank's result from accounts and payments, which are CSV rows without
 // headers.
-func requestResult(t *testing.T, p config.Parameters, bank, accounts, payments string) *analysis.Result {
+func requestResult(t *testing.T, p config.Parameters, bank, accounts, payments string) *analysis.Report {
 	t.Helper()
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,date\n"
 	members := []string{"here", "there", "yonder"}
@@ -82,10 +82,10 @@ func requestResult(t *testing.T, p config.Parameters, bank, accounts, payments s
 	}
 	options := plain.Options{Delta: p.Deltas(), Periods: 1, AlertShare: p.AlertShare}
 	own := plain.Join([]*ledger.Ledger{l}).Run(options)[0]
-	return analysis.Joint(manifest, members, l, own.Matching, own.Scores)
+	return analysis.Draft(analysis.Joint(manifest, members, l, own.Matching, own.Scores))
 }
 
-func requestSample(t *testing.T) *analysis.Result {
+func requestSample(t *testing.T) *analysis.Report {
 	t.Helper()
 	return requestResult(t, config.Parameters{}, "here", requestScores, requestPayments)
 }
@@ -118,19 +118,19 @@ func requestTexts(t *testing.T, files []disk.File) map[string]string {
 	return texts
 }
 
-// requestByNumber calls [analysis.Result.RequestsFor] with case numbers.
-func requestByNumber(r *analysis.Result, casesFile string, numbers []int, all bool) ([]disk.File, error) {
+// requestByNumber calls [analysis.Requests.RequestsFor] with case numbers.
+func requestByNumber(r *analysis.Report, casesFile string, numbers []int, all bool) ([]disk.File, error) {
 	var names []string
 	for _, number := range numbers {
 		names = append(names, strconv.Itoa(number))
 	}
-	files, _, err := r.RequestsFor(casesFile, names, all)
+	files, _, err := r.Requests().RequestsFor(casesFile, names, all)
 	return files, err
 }
 
 // requestsOf returns the request files for the given case numbers, keyed by path. cases is the
 // content of cases.csv.
-func requestsOf(t *testing.T, r *analysis.Result, cases string, all bool, numbers ...int) map[string]string {
+func requestsOf(t *testing.T, r *analysis.Report, cases string, all bool, numbers ...int) map[string]string {
 	t.Helper()
 	files, err := requestByNumber(r, requestFile(t, store.CasesFile, cases), numbers, all)
 	if err != nil {
@@ -168,7 +168,7 @@ func TestRequestHasTheChosenPayments(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := requestSample(t)
-			r.Labels.Outcomes = c.outcomes
+			r.Labels().Outcomes = c.outcomes
 			files := requestsOf(t, r, strings.NewReplacer(c.edit...).Replace(requestChoice), c.all, c.numbers...)
 			if len(files) != 2*len(c.want) {
 				t.Errorf("files %q", slices.Sorted(maps.Keys(files)))
@@ -191,7 +191,7 @@ func TestRequestHasTheChosenPayments(t *testing.T) {
 func TestRequestPageShowsOnlySelectedPayments(t *testing.T) {
 	t.Parallel()
 	r := requestSample(t)
-	r.Labels.Outcomes = map[string]string{"H1": ledger.Reported, "H4": ledger.Cleared}
+	r.Labels().Outcomes = map[string]string{"H1": ledger.Reported, "H4": ledger.Cleared}
 	page := requestsOf(t, r, requestChoice, true, 71)["here-to-there.html"]
 	pagetest.Check(t, []byte(page))
 	page = regexp.MustCompile(`(?s)<style>.*</style>`).ReplaceAllString(page, "")
@@ -230,8 +230,8 @@ func TestRequestDependsOnlyOnSelection(t *testing.T) {
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
 		for _, share := range []float64{0, 0.25} {
 			r := requestResult(t, config.Parameters{Method: method, AlertShare: share}, "here", scores, payments)
-			r.Labels.ByID = map[string]string{"H1": ledger.Reported, "H2": "launderer"}
-			r.Labels.Outcomes = map[string]string{"H1": ledger.Reported, "H4": ledger.Cleared}
+			r.Labels().ByID = map[string]string{"H1": ledger.Reported, "H2": "launderer"}
+			r.Labels().Outcomes = map[string]string{"H1": ledger.Reported, "H4": ledger.Cleared}
 			now, _ := r.Find("H1")
 			if before, _ := first.Find("H1"); now.Rank == before.Rank {
 				t.Fatalf("both results have rank %d for H1", now.Rank)
@@ -294,7 +294,7 @@ func TestRequestRejectsInvalidSelection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := requestSample(t)
-			r.Labels.Outcomes = map[string]string{"H3": ledger.Cleared}
+			r.Labels().Outcomes = map[string]string{"H3": ledger.Cleared}
 			files, err := requestByNumber(r, requestFile(t, store.CasesFile, c.cases), c.numbers, false)
 			if err == nil || !strings.Contains(err.Error(), c.want) || files != nil {
 				t.Errorf("%d files and %v, want an error with %q", len(files), err, c.want)
@@ -361,9 +361,9 @@ func TestRequestKeepsIDs(t *testing.T) {
 }
 
 // askedAbout parses text as an incoming request and returns the queried accounts.
-func askedAbout(t *testing.T, r *analysis.Result, text string) []*analysis.Asked {
+func askedAbout(t *testing.T, r *analysis.Report, text string) []*analysis.Asked {
 	t.Helper()
-	list, err := r.ReadRequest(requestFile(t, "request.csv", text))
+	list, err := r.Requests().ReadRequest(requestFile(t, "request.csv", text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -391,7 +391,7 @@ func TestAskedAccounts(t *testing.T) {
 	}
 	for _, p := range []config.Parameters{{}, {Method: schema.Neighbourhood}, {AlertShare: 0.25}} {
 		r := requestResult(t, p, "here", requestScores, requestPayments)
-		r.Labels.Outcomes = map[string]string{"H3": ledger.Reported}
+		r.Labels().Outcomes = map[string]string{"H3": ledger.Reported}
 		alerts := make(map[string]analysis.Entry)
 		for _, c := range r.Cases() {
 			for _, e := range c.Alerts {
@@ -462,7 +462,7 @@ func TestReadRequestRejectsInvalidFile(t *testing.T) {
 		"the page":         {requestsOf(t, r, requestChoice, false, 71)["here-to-there.html"], "request.csv"},
 		"over 8 MiB":       {good + strings.Repeat(row, 8<<20/len(row)), "request.csv"},
 	} {
-		list, err := r.ReadRequest(requestFile(t, "request.csv", c.text))
+		list, err := r.Requests().ReadRequest(requestFile(t, "request.csv", c.text))
 		refused := err != nil && list == nil
 		if !refused || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\x1b") {
 			t.Errorf("%s: %d accounts and %q, want an error with %q", name, len(list), err, c.want)
@@ -500,7 +500,7 @@ func TestRequestToUnknownBanks(t *testing.T) {
 func TestRequestAboutAccountClearedEarlier(t *testing.T) {
 	for month, want := range map[string]bool{"2026-10": true, "2026-11": false} {
 		r, file := requestSample(t), ledger.File{Data: []byte("id,label,date\nH1,cleared," + month + "\n")}
-		r.SetLabels(ledger.ReadJournal(file, ledger.JournalFormat{}).Labels)
+		*r.Labels() = ledger.ReadJournal(file, ledger.JournalFormat{}).Labels(r.Ledger())
 		if got := requestsOf(t, r, requestChoice, false, 71)["here-to-there.csv"]; strings.Contains(got, "H1") != want {
 			t.Errorf("cleared for %s:\n%s", month, got)
 		}

@@ -26,7 +26,7 @@ const maxRequest = 8 << 20
 // readRequest parses another bank's request file. It returns the listed payments, with their dates
 // not yet parsed. The map gives, for each payer-payee pair, the account at this bank that the
 // request asks about.
-func (r *Result) readRequest(path string) ([]booking, map[pair]*Asked, error) {
+func (r Requests) readRequest(path string) ([]booking, map[pair]*Asked, error) {
 	text, err := config.ReadFile(path, maxRequest)
 	if err != nil {
 		return nil, nil, err
@@ -90,7 +90,7 @@ func parseBooking(table *tabular.Reader, cells []string) (booking, error) {
 
 // readMargin returns the payments booked just before or after the run's periods, for the
 // payer-payee pairs in the asked map. It reads adjacent.csv or, if that is missing, margin.csv.
-func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (rows []booking, err error) {
+func (r Requests) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (rows []booking, err error) {
 	for _, name := range []string{store.AdjacentFile, store.MarginFile} {
 		path := filepath.Join(r.Folder, name)
 		text, err := disk.ReadText(path)
@@ -119,7 +119,7 @@ func (r *Result) readMargin(asked map[pair]*Asked, booked map[pair][]booking) (r
 // hasCoarseMargin reports whether adjacent.csv is missing although "riskprop prepare" saw payments
 // outside the month. This happens with data from release 0.3.0. The fallback, margin.csv, has only
 // one total per payer-payee pair and omits pairs that also occur within the month.
-func (r *Result) hasCoarseMargin() bool {
+func (r Requests) hasCoarseMargin() bool {
 	_, err := os.Stat(filepath.Join(r.Folder, store.AdjacentFile))
 	return err != nil && store.ReadTotals(r.Folder).Rows[store.RowsOutside] > 0
 }

@@ -49,7 +49,7 @@ func (r *Result) gain(a Account) int {
 // Story illustrates the benefit of the joint run by describing the alert whose rank rose most. It
 // considers the top ten open alerts that are [New], have a joint score and are neither
 // [Entry.LocalOnly] nor [Entry.ClearedEarlier]. It returns "" if none rose.
-func (r *Result) Story() string {
+func (r *Report) Story() string {
 	var first []Account
 	for _, a := range r.work().Alerts {
 		isLead := a.Status.Open() && a.ClearedEarlier == "" && !a.LocalOnly

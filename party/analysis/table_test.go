@@ -41,7 +41,7 @@ func TestStory(t *testing.T) {
 		ledgers = append(ledgers, l)
 	}
 	run := Run{Session: "run", Delta: []float64{0.5, 0.5, 0.5}, Periods: 3}
-	r := newResult(run, ledgers[1], plain.Propagate(ledgers, run.Delta, run.Periods)[1].Scores)
+	r := Draft(newResult(run, ledgers[1], plain.Propagate(ledgers, run.Delta, run.Periods)[1].Scores))
 	a := r.Accounts[1]
 	if a.ID != "NL-BOB-0008" || a.Rank != 2 || a.RankAlone != 40 || a.Percentile != 95 || a.List != New || a.ForeignPayers != 4 ||
 		a.MainBank != "alice" || !(math.Abs(a.MainShare-0.95) <= 0.01) || a.OtherBanks < 0.99*a.Final {
@@ -159,7 +159,7 @@ func TestRebuildResultFromPopulatedRun(t *testing.T) {
 	for _, a := range r.Accounts {
 		scores = append(scores, a.Score)
 	}
-	again := newResult(r.Run, r.ledger, scores)
+	again := Draft(newResult(r.Run, r.ledger, scores))
 	if got, want := again.explainer().ranks(again.Accounts[0]), r.explainer().ranks(r.Accounts[0]); got != want || again.Run.Withheld != 1 {
 		t.Errorf("%s, want %s; %d scores are withheld, not 1", got, want, again.Run.Withheld)
 	}

@@ -14,7 +14,7 @@ import (
 func TestNoRankAloneWithoutRisk(t *testing.T) {
 	l := read(t, ledgertest.Rules(), "a,0,\nb,0,\nc,0,\n", "x,there,a,here,10,0,\n")
 	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}
-	r := newResult(run, l, []ledger.Score{{ID: "a", Final: 0.5}, {ID: "b"}, {ID: "c"}})
+	r := Draft(newResult(run, l, []ledger.Score{{ID: "a", Final: 0.5}, {ID: "b"}, {ID: "c"}}))
 	row := regexp.MustCompile(`<tr data-status.*</td><td>(\d*)</td>\s*<td>.*0\.\d{4}.*</td><td>0\.0000</td>`)
 	rows := row.FindAllStringSubmatch(string(r.html()), -1)
 	if len(rows) != 3 {

@@ -111,6 +111,3 @@ func TransferTable(list []Transfer) string {
 	}
 	return t.String()
 }
-
-// Payments returns all payments in the run's data. The caller must not modify them.
-func (r *Result) Payments() *ledger.Payments { return r.ledger.Payments }

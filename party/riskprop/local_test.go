@@ -36,7 +36,8 @@ func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
 				}
 			}
 			dir := t.TempDir()
-			check(disk.Output{Dir: dir, Private: true}.Write(result.Files("")...))
+			files := analysis.NewReport(result, analysis.Options{}).Files("")
+			check(disk.Output{Dir: dir, Private: true}.Write(files...))
 			again := must(analysis.Read("../../exampledata/"+bank, dir))
 			roster := again.Run.Parameters["roster"]
 			if len(again.Accounts) != len(expected) || (roster == "") != plaintext {
@@ -267,7 +268,8 @@ func TestLocalWarnsOfIsolatedBank(t *testing.T) {
 	}
 	for name, result := range outcome.Results {
 		dir := t.TempDir()
-		check(disk.Output{Dir: dir, Private: true}.Write(result.Files("")...))
+		files := analysis.NewReport(result, analysis.Options{}).Files("")
+		check(disk.Output{Dir: dir, Private: true}.Write(files...))
 		report := string(must(os.ReadFile(filepath.Join(dir, store.ReportFile))))
 		if got := strings.Contains(report, `id="isolated"`); got != (name == "alice") {
 			t.Errorf("the report of %s has a warning: %v", name, got)

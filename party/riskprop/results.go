@@ -23,7 +23,7 @@ import (
 	"riskprop/schema"
 )
 
-// tables protects the tables that the run writes without an [analysis.Result].
+// tables protects the tables that the run writes without an [analysis.Report].
 func (r *run) tables() store.Tables { return store.Tables{Warn: notify.Warn(r.Hooks)} }
 
 // results returns the result files to write, scores first. To interpret the scores, it reloads the
@@ -51,34 +51,12 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	dir, _ := r.data.(Dir)
 	result.Folder = string(dir)
 	result.RunFolder = r.output.Path(r.name)
-	result.Warn = notify.Warn(r.Hooks)
 	r.outcome.Result = result
 	if result.WhyEmpty() != "" { // omit the exact reason, to keep information about scores out of logs
 		r.Notify(Warning, "the result is empty, since there was no risk to rank by: see the report for what to do")
 	}
-	if r.labels != nil {
-		r.outcomes = r.labels.Read() // new labels may have arrived during the session
-		result.Limits.Capacity = r.Config.Monthly.Alerts
-	}
-	// The commands suggested in the report need the configuration's path, since the user may work
-	// outside the bank's folder. Other configurations may be temporary copies, as under systemd.
-	if r.labels != nil || r.Config.Session != "" {
-		result.Config = r.Config.File
-	}
-	previousErr := monthreport.FollowPrevious(result, r.Config.Scores, r.Hooks)
-	if r.Config.Scores != "" {
-		result.ReadHistory(r.output.Path(r.name))
-	}
-	result.Labels, err = r.readLabels(l)
-	switch {
-	case err != nil:
-	case r.labels != nil:
-		result.FreezeMonth(r.lastReport)
-	default:
-		result.Freeze()
-	}
-	err = cmp.Or(err, previousErr)
-	files := result.Files(r.name)
+	report, err := r.newReport(result, l)
+	files := report.Files(r.name)
 	if err != nil || r.scoresOnly {
 		files = slices.DeleteFunc(files, func(f disk.File) bool {
 			return slices.Contains(analysis.ReportPaths(r.name), f.Path)
@@ -90,18 +68,40 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	return files, nil
 }
 
-// readLabels returns the bank's labels from r.outcomes, if set, or from the data folder. Its
-// messages and errors may be logged, so they omit account IDs.
-func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
-	if r.outcomes != nil {
-		return r.outcomes.Labels(l, r.outcome.Result.Concerns()), nil
+// newReport returns the report on result, whose data are l. If the labels or the previous run cannot
+// be read, it returns the error along with a report that omits them.
+func (r *run) newReport(result *analysis.Result, l *ledger.Ledger) (*analysis.Report, error) {
+	o := analysis.Options{Monthly: r.monthly, LastReport: r.lastReport, Warn: notify.Warn(r.Hooks)}
+	// The commands suggested in the report need the configuration's path, since the user may work
+	// outside the bank's folder. Other configurations may be temporary copies, as under systemd.
+	if r.monthly || r.Config.Session != "" {
+		o.Config = r.Config.File
 	}
+	previous, previousErr := monthreport.ReadPrevious(result, r.Config.Scores, r.Hooks)
+	if r.Config.Scores != "" {
+		o.History = result.ReadHistory(result.RunFolder, previous)
+	}
+	var err error
+	if r.monthly {
+		r.outcomes = r.labels.Read() // new labels may have arrived during the session
+		o.Labels = r.outcomes.Labels(l, o.History.Concerns(l))
+		o.Limits.Capacity = r.Config.Monthly.Alerts
+	} else {
+		o.Labels, err = r.readLabels(l)
+	}
+	o.Freeze = err == nil
+	return analysis.NewReport(result, o), cmp.Or(err, previousErr)
+}
+
+// readLabels returns the bank's labels from the data folder. Its messages and errors may be logged,
+// so they omit account IDs.
+func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	dir, ok := r.data.(Dir)
 	if !ok {
 		return ledger.Labels{}, nil
 	}
 	labels, err := analysis.ReadLabels(string(dir), l)
-	if r.labels != nil { // a month reports on its labels itself
+	if r.monthly { // a month reports on its labels itself
 		return labels, err
 	}
 	check := "riskprop check --data " + human.ShellWord(string(dir))
@@ -228,7 +228,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 			_ = os.Remove(unranked) // usually absent, and harmless if left behind
 		}
 	}
-	if r.Config.Scores != "" && r.labels == nil { // riskprop monthly prints the report's path itself
+	if r.Config.Scores != "" && !r.monthly { // riskprop monthly prints the report's path itself
 		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.name, store.ReportFile))
 	}
 	return nil

@@ -160,15 +160,17 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 	w.Notifier.Notify(client.Activity, "writing the local report")
 	result := mark.Result(manifest, banks, own)
 	result.Folder, result.RunFolder = data, dir
-	result.Warn = notify.Warn(w.Notifier.Hooks)
-	if err := FollowPrevious(result, w.Config.Scores, w.Notifier.Hooks); err != nil {
+	previous, err := ReadPrevious(result, w.Config.Scores, w.Notifier.Hooks)
+	if err != nil {
 		w.Notifier.Notify(client.Warning, "cannot compare the local report with the previous run: %v", err)
 	}
-	result.Limits.Capacity = w.Config.Monthly.Alerts
-	result.ReadHistory(dir)
-	result.Labels = outcomes.Labels(own, result.Concerns())
-	result.FreezeMonth(record.LastReport())
-	if err := w.Config.Store().ReplaceLocal(month, notify.Warn(w.Notifier.Hooks), result.Files("")...); err != nil {
+	history, warn := result.ReadHistory(dir, previous), notify.Warn(w.Notifier.Hooks)
+	report := analysis.NewReport(result, analysis.Options{
+		Labels: outcomes.Labels(own, history.Concerns(own)), History: history,
+		Limits: analysis.Limits{Capacity: w.Config.Monthly.Alerts},
+		Freeze: true, Monthly: true, LastReport: record.LastReport(), Warn: warn,
+	})
+	if err := w.Config.Store().ReplaceLocal(month, warn, report.Files("")...); err != nil {
 		return err
 	}
 	w.Notifier.Notify(client.Info, "Wrote a local report from %s's data alone: %s",

@@ -69,19 +69,19 @@ const leadsShown = 3
 // Leads prints each bank's highest-ranked open alerts that do not start at 1, with their main
 // reasons. It does nothing unless some account starts at 1, as a listed suspect does. Such accounts
 // tend to head the ranking, but are no news. In either case, it warns of weak models.
-func (u *UI) Leads(results ...*analysis.Result) {
-	for _, r := range results {
+func (u *UI) Leads(reports ...*analysis.Report) {
+	for _, r := range reports {
 		if warning := r.ModelWarning(); warning != "" {
 			u.Warn("%s", warning)
 		}
 	}
 	startsAtOne := func(a analysis.Account) bool { return a.Initial == 1 }
-	hasSuspects := func(r *analysis.Result) bool { return slices.ContainsFunc(r.Accounts, startsAtOne) }
-	if !slices.ContainsFunc(results, hasSuspects) {
+	hasSuspects := func(r *analysis.Report) bool { return slices.ContainsFunc(r.Accounts, startsAtOne) }
+	if !slices.ContainsFunc(reports, hasSuspects) {
 		return
 	}
 	u.Say("The best new leads, without the accounts that start at 1:")
-	for _, r := range results {
+	for _, r := range reports {
 		var leads []analysis.Entry
 		for _, c := range r.OpenCases() {
 			leads = append(leads, c.Alerts...)

@@ -65,12 +65,12 @@ func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
 }
 
 // risesTable lists, for each bank, the accounts whose scores have risen most.
-func risesTable(banks []string, results map[string]*analysis.Result) *human.Table {
+func risesTable(banks []string, outcome *riskprop.LocalOutcome) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "largest rises", "before", "after", "rise")
 	for _, bank := range banks {
-		rises := largestRises(byID(results[bank]))
-		if results[bank].Run.AlertShare > 0 { // ignore rises caused by rounding the released scores
+		rises := largestRises(byID(outcome.Results[bank]))
+		if outcome.Results[bank].Run.AlertShare > 0 { // ignore rises caused by rounding the released scores
 			rises = slices.DeleteFunc(rises, func(s ledger.Score) bool { return s.Final-s.Initial < 0.00005 })
 		}
 		for _, s := range rises {
@@ -89,13 +89,13 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 // start at 1. It replaces risesTable for the neighbourhood method, which ranks by
 // [ledger.Priority]. A priority is a product involving the initial score, so its rise over that
 // score means little.
-func topUnreportedTable(banks []string, results map[string]*analysis.Result) *human.Table {
+func topUnreportedTable(banks []string, outcome *riskprop.LocalOutcome) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "top unreported", "rank", "alone", "initial", "g", "priority")
 	for _, bank := range banks {
-		result, shown := results[bank], 0
+		result, shown := outcome.Results[bank], 0
 		for _, a := range result.Accounts {
-			isKnown := a.Initial == 1 || result.Labels.ByID[a.ID] == ledger.Reported
+			isKnown := a.Initial == 1 || outcome.Labels[bank].ByID[a.ID] == ledger.Reported
 			if a.Rank > 0 && !isKnown && shown < risesShown {
 				t.Add(bank, human.Printable(a.ID), fmt.Sprint(a.Rank), fmt.Sprint(a.RankAlone),
 					fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.G), fmt.Sprintf("%.6f", a.Priority()))
@@ -120,36 +120,27 @@ func largestRises(scores []ledger.Score) []ledger.Score {
 // showFindings prints examples of alerts that joint scoring ranks higher, or each bank's summary if
 // there are none. It also reports payments on which the ledgers disagree, since the run may have
 // excluded them.
-func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
+func showFindings(u *ui.UI, reports []*analysis.Report, report *Report) {
 	u.Say("")
 	matches := slices.Concat(slices.Collect(maps.Values(report.Matching))...)
 	if slices.ContainsFunc(matches, func(m analysis.Match) bool { return m.Agreed != m.Edges }) {
 		u.Matching(report.Matching, false)
 	}
-	showLeads(u, banks, outcome)
-	if showStories(u, banks, outcome) {
+	u.Leads(reports...)
+	if showStories(u, reports) {
 		return
 	}
-	for _, bank := range banks {
-		u.Say("%s", outcome.Results[bank].Summary())
+	for _, r := range reports {
+		u.Say("%s", r.Summary())
 	}
-}
-
-// showLeads prints the best new leads of all banks; see [ui.UI.Leads].
-func showLeads(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) {
-	var results []*analysis.Result
-	for _, bank := range banks {
-		results = append(results, outcome.Results[bank])
-	}
-	u.Leads(results...)
 }
 
 // showStories prints up to one alert per bank that ranks higher with joint scores than with the
 // bank's own data alone. It reports whether it printed any.
-func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool {
+func showStories(u *ui.UI, reports []*analysis.Report) bool {
 	var stories []string
-	for _, bank := range banks {
-		if story := outcome.Results[bank].Story(); story != "" {
+	for _, r := range reports {
+		if story := r.Story(); story != "" {
 			stories = append(stories, story)
 		}
 	}
@@ -160,7 +151,7 @@ func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool 
 }
 
 // showResults prints the results of riskprop plain.
-func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
+func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, reports []*analysis.Report, report *Report) {
 	var opened []string
 	for _, bank := range banks {
 		r := outcome.Results[bank]
@@ -182,12 +173,12 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 		u.Say("Scores that left a bank were blurred with noise of σ = %v, which differs in every run.\n", run.Noise)
 	}
 	u.Matching(report.Matching, false)
-	u.Text(table(banks, outcome.Results).String() + "\n")
-	showLeads(u, banks, outcome)
-	showStories(u, banks, outcome)
-	for _, bank := range banks {
-		u.Say("%s", outcome.Results[bank].Summary())
-		u.Cases(outcome.Results[bank].OpenCases(), casesShown)
+	u.Text(table(banks, outcome).String() + "\n")
+	u.Leads(reports...)
+	showStories(u, reports)
+	for _, r := range reports {
+		u.Say("%s", r.Summary())
+		u.Cases(r.OpenCases(), casesShown)
 	}
 }
 

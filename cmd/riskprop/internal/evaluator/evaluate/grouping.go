@@ -173,13 +173,14 @@ func (d *data) group(p config.Parameters, model []*learn.Scoring, schemes map[st
 		ledgers[bank] = l
 	}
 	for bank, scores := range plain.Join(ledgers).Run(plain.Options{Delta: p.Deltas(), Periods: 1}) {
-		r := analysis.Joint(m, d.banks, ledgers[bank], scores.Matching, scores.Scores)
-		r.Labels.Outcomes = make(map[string]string)
+		result := analysis.Joint(m, d.banks, ledgers[bank], scores.Matching, scores.Scores)
+		outcomes := make(map[string]string)
 		for id, label := range d.labels[bank] {
 			if label == ledger.Reported {
-				r.Labels.Outcomes[id] = label
+				outcomes[id] = label
 			}
 		}
+		r := analysis.NewReport(result, analysis.Options{Labels: ledger.Labels{Outcomes: outcomes}})
 		sum.add(ledgers[bank].Payments, r.Cases(), truth{d.labels[bank], schemes})
 		d.tallyAskList(&sum[0], r.Cases())
 	}

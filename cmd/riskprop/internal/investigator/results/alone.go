@@ -43,15 +43,13 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := out.Check(analysis.Paths(bank)...); err != nil {
 		return err
 	}
-	result, err := o.compute(u, bank, parameters)
+	result, err := o.compute(u, bank, parameters, out.Path(bank))
 	if err != nil {
 		return err
 	}
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	result.RunFolder = out.Path(bank)
-	result.Warn = u.Warn
 	showCases(u, result)
 	if err := out.Write(result.Files(bank)...); err != nil {
 		return err
@@ -97,7 +95,7 @@ func (o AloneOptions) banks(bank string, input ledger.Files) ([]string, error) {
 }
 
 // sayRanking prints the top-ranked accounts, or the reason why there is no ranking.
-func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Result, first []analysis.Account) {
+func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Report, first []analysis.Account) {
 	switch why := r.WhyEmpty(); {
 	case why != "":
 		u.Warn("%s", why)
@@ -112,7 +110,7 @@ func (o AloneOptions) sayRanking(u *ui.UI, r *analysis.Result, first []analysis.
 }
 
 // sayFlow prints the top-ranked accounts for the flow method.
-func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
+func sayFlow(u *ui.UI, r *analysis.Report, first []analysis.Account) {
 	u.Say("Scored %s at %s alone. Payers at other banks are given a score of 0.",
 		human.Count(len(r.Accounts), "account"), r.Run.Bank)
 	t := &human.Table{Left: []int{1, 5}}
@@ -125,7 +123,7 @@ func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
 }
 
 // sayNeighbourhood prints the top-ranked accounts for the neighbourhood method.
-func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []analysis.Account) {
+func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Report, first []analysis.Account) {
 	u.Say("Scored %s at %s alone, with the neighbourhood method. Accounts at other banks have a score of 0, "+
 		"but pass on risk from %[2]s's accounts.",
 		human.Count(len(r.Accounts), "account"), r.Run.Bank)
@@ -144,8 +142,8 @@ func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []ana
 		"It determines the rank and the final score.")
 }
 
-// compute reads the data of a bank, and computes its scores.
-func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*analysis.Result, error) {
+// compute reads the data of a bank, and returns the report on its scores, to be written to dir.
+func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters, dir string) (*analysis.Report, error) {
 	u.Show("  reading %s …", o.Data)
 	input, err := config.ReadBank(string(o.Data))
 	if err := cmp.Or(err, config.CheckComplete(string(o.Data))); err != nil {
@@ -171,8 +169,8 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	u.Labels(labels)
 	u.Show("  computing the scores of %s …", human.Count(len(l.Accounts), "account"))
 	result := analysis.Alone(l, banks, p.Delta)
-	result.Labels, result.Folder = labels, string(o.Data)
-	return result, nil
+	result.Folder, result.RunFolder = string(o.Data), dir
+	return analysis.NewReport(result, analysis.Options{Labels: labels, Warn: u.Warn}), nil
 }
 
 // warnEmptyPeriods warns if most periods have no payments, as happens when dates are used as period

@@ -45,15 +45,16 @@ func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
 	if o.Month == allMonths {
 		return o.showHistory(ctx, u)
 	}
-	r, err := o.open(u)
+	stored, err := o.open(u)
 	if err != nil {
 		return err
 	}
-	if err := r.ReadLabels(); err != nil {
+	labels, err := analysis.ReadLabels(stored.Folder, stored.Ledger())
+	if err != nil {
 		u.Warn("%v; until this is fixed, no customer is shown as reported", err)
 	}
 	u.Show("  computing typical account behaviour …")
-	u.WarnEach(r.Warnings().Texts())
+	r := o.newReport(u, stored, nil, analysis.Options{Labels: labels})
 	account, ok := r.Find(o.ID)
 	if !ok {
 		return fmt.Errorf("%s has no account %s: check the spelling or, for an account at another bank, search %s",

@@ -184,10 +184,11 @@ func (h *history) addRun(u *ui.UI, month, data, dir string) (string, error) {
 	if r.Run.Session == "" {
 		run.Kind = "local"
 	}
-	for _, row := range h.rows(run, r.Payments()) {
+	report := analysis.NewReport(r, analysis.Options{Warn: u.Warn})
+	for _, row := range h.rows(run, r.Ledger().Payments) {
 		if account, found := r.Find(row.id); found && row.Bank == r.Run.Bank {
 			row.setAccount(account, len(r.Accounts))
-			row.Reference, err = r.CaseOf(filepath.Join(dir, r.Run.FileName(store.CasesFile)), account.ID)
+			row.Reference, err = report.CaseOf(filepath.Join(dir, r.Run.FileName(store.CasesFile)), account.ID)
 		}
 		h.Rows = append(h.Rows, row)
 	}

@@ -55,7 +55,8 @@ func setUpBank(t *testing.T) (finish func(session, maxRuns string)) {
 		clitest.Check(t, err)
 		r.Run.Session, r.Run.Consortium = session, "fingerprint"
 		r.Run.Parameters = map[string]string{"covers": month, "max_runs": maxRuns}
-		clitest.Check(t, disk.Output{Dir: "scores/" + session, Private: true}.Write(r.Files("")...))
+		files := analysis.NewReport(r, analysis.Options{}).Files("")
+		clitest.Check(t, disk.Output{Dir: "scores/" + session, Private: true}.Write(files...))
 	}
 }
 

@@ -65,21 +65,20 @@ type caseReport struct {
 
 // Run regenerates the report and cases of a stored run, using the current labels.
 func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
-	r, err := o.read(u)
+	stored, labels, err := o.read(u)
 	if err != nil {
 		return err
 	}
 	u.Show("  reading earlier runs …")
-	previous, err := o.linkPrevious(u, r, o.Previous)
+	earlier, previous, err := o.readPrevious(u, stored, o.Previous)
 	if err != nil {
 		return err
 	}
-	r.ReadHistory(o.folder())
-	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover,
-		Ask: *cmp.Or(o.Ask, new(0)), Capacity: r.Limits.Capacity}
-	r.ReportFolder = string(o.Out)
+	limits := analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover,
+		Ask: *cmp.Or(o.Ask, new(0))}
+	r := o.newReport(u, stored, earlier, analysis.Options{Labels: labels, Limits: limits, Folder: string(o.Out)})
 	showCases(u, r)
-	if err := o.recordAlerts(r); err != nil {
+	if r, err = o.recordAlerts(r); err != nil {
 		return err
 	}
 	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
@@ -119,19 +118,19 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 
 // recordAlerts records in the run's folder which alerts the report lists. With --out, it leaves
 // another user's folder unchanged, even as root: that user could not read a file written by root.
-func (o ReportOptions) recordAlerts(r *analysis.Result) error {
+func (o ReportOptions) recordAlerts(r *analysis.Report) (*analysis.Report, error) {
 	if o.Out == "" {
 		return r.RecordAlerts()
 	}
 	if user := owner.Of(o.folder()); user == nil || user.UID == os.Geteuid() {
-		_ = r.RecordAlerts() // if the folder is read-only, the page offers ledger.ClearedOnPage
+		r, _ = r.RecordAlerts() // if the folder is read-only, the page offers ledger.ClearedOnPage
 	}
-	return nil
+	return r, nil
 }
 
 // showCases computes the cases, and shows progress messages for that step and for writing the
 // report.
-func showCases(u *ui.UI, r *analysis.Result) {
+func showCases(u *ui.UI, r *analysis.Report) {
 	u.Show("  grouping the alerts into cases …")
 	u.Show("  writing the report of %s …", human.Count(len(r.Cases()), "case"))
 }

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/ledger"
 )
 
 // storedRun holds the flags that select a stored run and its input data.
@@ -96,9 +97,6 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 		return nil, err
 	}
 	warnOfOriginals(u, r)
-	if s.loaded != nil && (s.loaded.Session != "" || s.loaded.Monthly != nil) {
-		r.Config = s.loaded.File
-	}
 	if r.Run.SupersededBy != "" {
 		u.Warn("the run in %s is superseded, since its month was run again: use the results of %s",
 			s.folder(), human.Printable(r.Run.SupersededBy))
@@ -109,50 +107,64 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 	return r, nil
 }
 
-// warnOfOriginals tells the user whenever r is using the original of a table that has changed.
+// warnOfOriginals tells the user if r comes from the original of a table that has changed.
 func warnOfOriginals(u *ui.UI, r *analysis.Result) {
-	r.Warn = u.Warn
 	if warning := r.OriginalWarning(); warning != "" {
 		u.Warn("%s", warning)
 	}
 }
 
 // read is like open, and also reads the current labels.
-func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
+func (s *storedRun) read(u *ui.UI) (*analysis.Result, ledger.Labels, error) {
 	r, err := s.open(u)
 	if err != nil {
-		return nil, err
+		return nil, ledger.Labels{}, err
 	}
-	if err := r.ReadLabels(); err != nil {
-		return nil, err
+	labels, err := analysis.ReadLabels(r.Folder, r.Ledger())
+	if err != nil {
+		return nil, labels, err
 	}
-	u.WarnEach(config.FolderWarnings(string(s.Data)), r.Labels.Warnings.Texts(), r.Warnings().Texts())
+	u.WarnEach(config.FolderWarnings(r.Folder), labels.Warnings.Texts())
 	if why := r.WhyEmpty(); why != "" {
 		u.Warn("%s", why)
 	}
-	return r, nil
+	return r, labels, nil
 }
 
-// linkPrevious links r to the previous run and returns that run's folder, or "" if there is none.
-// It uses the given folder if one is specified. Otherwise it searches the sibling folders for the
-// latest earlier month.
-func (s storedRun) linkPrevious(u *ui.UI, r *analysis.Result, named flags.Folder) (string, error) {
+// newReport returns the report on r with the options o, to which it adds the run's history. It
+// prints the report's warnings.
+func (s storedRun) newReport(u *ui.UI, r *analysis.Result, previous *analysis.Previous,
+	o analysis.Options) *analysis.Report {
+	o.History = r.ReadHistory(s.folder(), previous)
+	o.Warn = u.Warn
+	if s.loaded != nil && (s.loaded.Session != "" || s.loaded.Monthly != nil) {
+		o.Config = s.loaded.File
+	}
+	report := analysis.NewReport(r, o)
+	u.WarnEach(report.Warnings().Texts())
+	return report
+}
+
+// readPrevious returns the run before r and its folder, or nil and "" if there is none. It uses the
+// given folder if one is specified. Otherwise it searches the sibling folders for the latest
+// earlier month.
+func (s storedRun) readPrevious(u *ui.UI, r *analysis.Result, named flags.Folder) (*analysis.Previous, string, error) {
 	runs := filepath.Join(s.folder(), "..")
 	if r.Run.Local != nil { // local reports are one level deeper; see store.Bank.LocalDir
 		runs = filepath.Join(runs, "..")
 	}
-	previous := cmp.Or(string(named), r.FindPrevious(runs))
-	if previous == "" {
-		return "", nil
+	path := cmp.Or(string(named), r.FindPrevious(runs))
+	if path == "" {
+		return nil, "", nil
 	}
 	this, _ := os.Stat(s.folder())
-	if other, _ := os.Stat(analysis.Folder(previous)); os.SameFile(this, other) {
-		return "", errors.New("--previous and --scores are the same run: specify an earlier run for --previous")
+	if other, _ := os.Stat(analysis.Folder(path)); os.SameFile(this, other) {
+		return nil, "", errors.New("--previous and --scores are the same run: specify an earlier run for --previous")
 	}
-	err := r.Follow(previous)
+	previous, err := r.ReadPrevious(path, u.Warn)
 	if named == "" && errors.Is(err, analysis.ErrUnusableScores) {
 		u.Warn("skipping the comparison with the previous run: %v", err)
-		return "", nil
+		return nil, "", nil
 	}
-	return analysis.Folder(previous), err
+	return previous, analysis.Folder(path), err
 }
