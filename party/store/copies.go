@@ -12,14 +12,14 @@ import (
 	"riskprop/party/internal/step"
 )
 
-// keptCopy matches the name of a kept copy, and captures the table's name without the extension. A
-// copy keeps the extension, so that a spreadsheet opens it.
-var keptCopy = regexp.MustCompile(`^(.+)\.kept-[1-9]\d*\.csv$`)
+// keptCopy matches the name of a kept copy, and captures the table's base name and extension. A
+// copy keeps the extension, so that the same program opens it.
+var keptCopy = regexp.MustCompile(`^(.+)\.kept-[1-9]\d*(\.csv|\.graphml)$`)
 
 // hasCopy reports whether name is that of a kept copy of one of l's tables.
 func (l layout) hasCopy(name string) bool {
 	match := keptCopy.FindStringSubmatch(name)
-	return match != nil && slices.Contains(l, match[1]+".csv")
+	return match != nil && slices.Contains(l, match[1]+match[2])
 }
 
 // EditedCases returns the paths of the edited tables of cases and their kept copies, for the run in
@@ -87,7 +87,7 @@ func moveEdited(from Item, to string, written map[string]step.File, warn Warn) e
 	for _, path := range from.Copies {
 		target := filepath.Join(to, filepath.Base(path))
 		if Exists(target) {
-			target = freeCopyPath(keptCopy.ReplaceAllString(target, "$1.csv"))
+			target = freeCopyPath(keptCopy.ReplaceAllString(target, "$1$2"))
 		}
 		if err := os.Rename(path, target); err != nil {
 			return err
@@ -118,8 +118,9 @@ func KeepData(old, replacement, path string, written step.File, warn Warn) error
 
 // freeCopyPath returns an unused path for a kept copy of the table at path.
 func freeCopyPath(path string) string {
+	ext := filepath.Ext(path)
 	for number := 1; ; number++ {
-		kept := fmt.Sprintf("%s.kept-%d.csv", strings.TrimSuffix(path, ".csv"), number)
+		kept := fmt.Sprintf("%s.kept-%d%s", strings.TrimSuffix(path, ext), number, ext)
 		if _, err := os.Lstat(kept); err != nil { // renaming reports any other error than a missing file
 			return kept
 		}

@@ -33,6 +33,9 @@ var companions = map[string][]string{
 	CasesFile: {GraphFile, ReportFile}, localCases: {localGraph, localPage},
 }
 
+// maxCompanion is the size in bytes above which a companion is treated as unreadable.
+const maxCompanion = 512 << 20
+
 // originalOf returns the path of the original of the table at path.
 func originalOf(path string) string {
 	return filepath.Join(filepath.Dir(path), ".riskprop-"+filepath.Base(path)+originalExt)
@@ -65,14 +68,27 @@ func stamp(name string, companion []byte) string {
 	return Digest(companion)
 }
 
-// storedStamps returns the stamps of the readable companions of the table at path.
+// storedStamps returns the stamps of the readable companions of the table at path. It omits an
+// edited graph, whose stamp would pass it off as riskprop's own.
 func storedStamps(path string) (stamps []string) {
 	for _, name := range companions[filepath.Base(path)] {
-		if text, err := readSmall(filepath.Join(filepath.Dir(path), name), 512<<20); err == nil {
+		companion := filepath.Join(filepath.Dir(path), name)
+		if text, err := readSmall(companion, maxCompanion); err == nil && !(Tables{}).IsEdited(companion) {
 			stamps = append(stamps, stamp(name, text))
 		}
 	}
 	return stamps
+}
+
+// readStamps returns the stamps in the original of the table at path, or nil if it has none.
+func readStamps(path string) []string {
+	data, _ := readSmall(originalOf(path), maxCompanion) // an unreadable original has no header
+	var header zstd.Header
+	rest, err := header.DecodeAndStrip(data)
+	if err != nil || !header.Skippable || int64(header.SkippableSize) > int64(len(rest)) {
+		return nil
+	}
+	return strings.Fields(string(rest[:header.SkippableSize]))
 }
 
 // saveOriginal stores the staged table as the original of path. siblings are the files that are

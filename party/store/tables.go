@@ -1,10 +1,12 @@
 package store
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"riskprop/bus/disk"
 )
@@ -14,8 +16,9 @@ import (
 // because the record is updated before the file is replaced, and a crash may come in between.
 const checksumsFile = ".riskprop-checksums.json"
 
-// Tables protects people's edits of result tables, the CSV files in a results folder. A table that
-// differs from what riskprop wrote is renamed to a kept copy before it is replaced or removed.
+// Tables protects people's edits of result tables, which are the CSV files and the graph in a
+// results folder. A table that differs from what riskprop wrote is renamed to a kept copy before it
+// is replaced or removed.
 type Tables struct {
 	Data string // the run's data folder, where release 0.7.0 recorded sizes; may be empty
 	Warn Warn   // called for each kept copy, and if an original cannot be stored; may be nil
@@ -34,17 +37,22 @@ func (t Tables) Guard(files ...disk.File) []disk.File {
 	return files
 }
 
-func isTable(path string) bool { return filepath.Ext(path) == ".csv" }
+func isTable(path string) bool { return filepath.Ext(path) == ".csv" || isGraph(path) }
+
+func isGraph(path string) bool { return filepath.Ext(path) == ".graphml" }
 
 // beforeRename prepares for the staged table to replace the one at path. The original comes last,
 // so that a crash never leaves an edited table in place without its original.
 func (t Tables) beforeRename(staged, path string, siblings map[string]disk.File) error {
-	next := describe(staged)
-	if err := t.keepIfEdited(path, next); err != nil {
+	if err := t.prepare(path, describe(staged)); err != nil {
 		return err
 	}
-	if err := recordVersion(path, describe(path), next); err != nil { // any edit has been moved away
-		return err
+	// The graph is checked against a stamp in the original of its cases, which is about to change.
+	prefix, isCases := strings.CutSuffix(path, CasesFile)
+	if graph, found := siblings[filepath.Base(prefix+GraphFile)]; isCases && found {
+		if err := t.prepare(prefix+GraphFile, describeText(bytes.NewReader(graph.Data))); err != nil {
+			return err
+		}
 	}
 	// The results are complete without an original, so a full disk must not cancel them now.
 	if err := saveOriginal(staged, path, siblings); err != nil && t.Warn != nil {
@@ -53,12 +61,21 @@ func (t Tables) beforeRename(staged, path string, siblings map[string]disk.File)
 	return nil
 }
 
+// prepare keeps the table at path if it was edited, and records that it will get the content next.
+func (t Tables) prepare(path string, next content) error {
+	if err := t.keepIfEdited(path, next); err != nil {
+		return err
+	}
+	return recordVersion(path, describe(path), next) // any edit has been moved away
+}
+
 // recordVersion records that the file at path is about to get the content next. Until then it has
 // the content now, which is zero if the file is missing or cannot be trusted.
 func recordVersion(path string, now, next content) error {
 	dir, name := filepath.Split(path)
 	all := readChecksums(dir)
-	if n := len(all[name]); n > 0 && all[name][n-1] == next {
+	coversNow := now.Size == 0 || slices.Contains(all[name], now)
+	if n := len(all[name]); n > 0 && all[name][n-1] == next && coversNow {
 		return nil
 	}
 	all[name] = []content{next}
@@ -88,11 +105,22 @@ func (t Tables) IsEdited(path string) bool {
 		return false
 	}
 	written := versionsOf(path)
-	if written == nil {
+	if written == nil && !isGraph(path) {
 		return t.looksEdited(path)
 	}
-	now := describe(path)
-	return now.Hash == "" || !slices.Contains(written, now)
+	if now := describe(path); now.Hash != "" && slices.Contains(written, now) {
+		return false
+	}
+	if !isGraph(path) {
+		return true
+	}
+	// Releases up to 0.10.0 record no checksum of a graph, but since 0.9.0 they stamp it.
+	stamps := readStamps(strings.TrimSuffix(path, GraphFile) + CasesFile)
+	if stamps == nil {
+		return written != nil
+	}
+	text, _ := readSmall(path, maxCompanion) // an unreadable graph matches no stamp
+	return !slices.Contains(stamps, Digest(text))
 }
 
 // hasContent reports whether path is a regular file that is not empty.
