@@ -80,6 +80,10 @@ function filter() {
     byId(name + "-shown").textContent = active ? `${shown} of ${list.length} match` : "";
     byId(name).parentElement?.classList.toggle("matches", shown > 0);
   }
+  const hasMatch = (/** @type {{element: HTMLElement}[]} */ list) => list.some((it) => !it.element.hidden);
+  const findsNoCase = active && !hasMatch(lists.cases);
+  byId("only-accounts").hidden = !(findsNoCase && hasMatch(lists.accounts));
+  byId("nowhere").hidden = !(findsNoCase && !hasMatch(lists.accounts));
   byId("decided")?.toggleAttribute("hidden", !document.querySelector("#decided ~ .case:not([hidden])"));
 }
 

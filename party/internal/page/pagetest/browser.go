@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
@@ -114,6 +115,41 @@ func (b Browser) Open(t *testing.T, html []byte, prepare ...chromedp.Action[chro
 	tab := Tab{t, ctx}
 	Run(tab, chromedp.Steps(append(prepare, chromedp.Navigate(server.URL))...))
 	return tab
+}
+
+// OpenURL loads url in a new tab, in which the test may reload and navigate. It accepts any dialog,
+// such as the prompt on leaving. The test fails if a page throws an exception.
+func (b Browser) OpenURL(t *testing.T, url string) Tab {
+	t.Helper()
+	ctx, closeTab := chromedp.NewContext(b.ctx)
+	t.Cleanup(closeTab)
+	ctx, stop := context.WithTimeout(ctx, 2*time.Minute)
+	t.Cleanup(stop)
+	err := chromedp.Listen(ctx, func(event any) {
+		switch e := event.(type) {
+		case *runtime.EventExceptionThrown:
+			t.Error(&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails})
+		case *page.EventJavascriptDialogOpening:
+			go chromedp.Do(ctx, chromedp.Func(acceptDialog)) // on failure, the blocked page times out
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tab := Tab{t, ctx}
+	Run(tab, chromedp.Navigate(url))
+	return tab
+}
+
+func acceptDialog(ctx context.Context, target *chromedp.Target) error {
+	_, err := cdp.Call(ctx, target, page.HandleJavaScriptDialog, page.HandleJavaScriptDialogParams{Accept: true})
+	return err
+}
+
+// Try evaluates a JavaScript expression. It returns "" on any error, as occurs during a navigation.
+func (tab Tab) Try(expression string) string {
+	value, _ := chromedp.Run(tab.ctx, chromedp.Evaluate[string]("String("+expression+")"))
+	return value
 }
 
 // Run runs an action in a tab, and returns its result.
