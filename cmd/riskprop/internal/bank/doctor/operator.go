@@ -9,7 +9,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/human"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"riskprop/cmd/riskprop/internal/engine/logspec"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"

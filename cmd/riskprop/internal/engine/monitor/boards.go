@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 )

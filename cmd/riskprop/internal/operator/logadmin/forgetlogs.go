@@ -14,7 +14,7 @@ import (
 	"riskprop/bus/archive"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/flags"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 	"riskprop/party/config"
 	"riskprop/party/human"
 )

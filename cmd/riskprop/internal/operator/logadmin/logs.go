@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 	"riskprop/party/human"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 	"riskprop/party/human"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 	"riskprop/party"
 	"riskprop/party/audit"
 	"riskprop/party/client"

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 )
 
 const scanInterval = time.Minute

@@ -13,8 +13,8 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/service"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/logspec"
 	"riskprop/party/human"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 )

@@ -1,5 +1,5 @@
 // Package logspec computes the desired state of the operator's logs, for the commands that create
-// and check them.
+// and check them, and for the audit's register.
 package logspec
 
 import (
