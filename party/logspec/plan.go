@@ -50,6 +50,8 @@ type Log struct {
 	Replaced  bool        // later editions reassigned all of the log's months
 	MaybeLost bool        // the log is Due but missing, although a later log exists or was used
 	Clash     error       // reports that another consortium uses the name; if set, Stored is nil
+
+	deferred bool // the log is for old months, and follows a full backlog of unused logs
 }
 
 // Live reports whether a log exists or must exist.
@@ -109,13 +111,16 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 		later := logs[i+1:]
 		open := openMonths(v, log, now, repeated, f.months[log.Name])
 		overtaken := slices.ContainsFunc(later, func(l config.Log) bool { return old(l) && f.used(l) })
-		waits := old(log) && len(open) > 0 && !overtaken && !f.used(log)
-		if waits {
+		waits := old(log) && len(open) > 0
+		if old(log) && f.used(log) {
+			unused = 0
+		} else if waits {
 			unused++
 		}
 		l := Log{LogConfig: describeFromInvitation(v, log, current), State: Due, Open: open, Past: log.Over(now)}
 		l.Previous, l.NewQuota, l.Replaced = previous, quota, log.Replaced
 		l.Ahead = log.From > current && i > 0
+		l.deferred = waits && unused > backlog
 		if f.exists(log) {
 			l.Stored = new(f.stored[log.Name])
 		}
@@ -137,9 +142,9 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 			l.MaybeLost = slices.ContainsFunc(later, func(l config.Log) bool {
 				return f.exists(l) && !l.Replaced && l.From <= current
 			})
-		case !waits:
+		case !waits, overtaken:
 			l.State = Skipped
-		case unused > backlog:
+		case l.deferred:
 			l.State = Unneeded
 		default:
 			l.MaybeLost = slices.ContainsFunc(later, f.used)
@@ -151,6 +156,45 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 		plan = append(plan, l)
 	}
 	return plan
+}
+
+// Pending returns the missing logs that the operator need not have created yet, oldest first. These
+// are the logs of open months that were deferred at the start, and that the backlog is not known to
+// have passed since. The operator may lag behind the banks, so only a later log shows that it has.
+//
+// existed reports whether a log is known to have been created. began holds, for each log that the
+// banks have used, the time of its first session.
+func Pending(v *config.Invitation, now time.Time, existed func(string) bool, began map[string]time.Time) []string {
+	f := facts{months: make(map[string]map[string]progress)}
+	start := now // logs of months that were not old by then were created outside the backlog
+	for _, log := range v.Logs(now) {
+		at, used := began[log.Name]
+		if !used {
+			continue
+		}
+		f.months[log.Name] = map[string]progress{log.Until: begun}
+		if isPeriodic(log) && at.Before(start) {
+			start = at
+		}
+	}
+	wasDeferred := make(map[string]bool)
+	for _, log := range decide(v, start, facts{}) {
+		wasDeferred[log.Name] = log.deferred && log.State == Unneeded
+	}
+	var pending []string
+	passed := false
+	for _, log := range slices.Backward(decide(v, now, f)) {
+		switch {
+		case f.months[log.Name] != nil:
+			passed = passed || !log.Replaced
+		case !wasDeferred[log.Name]:
+		case existed(log.Name):
+			passed = passed || !log.deferred // a deferred log was created by name
+		case log.Open != nil && (log.deferred || !passed):
+			pending = slices.Insert(pending, 0, log.Name)
+		}
+	}
+	return pending
 }
 
 // runnable returns the terms of the months on log whose deadlines have not passed. It considers the

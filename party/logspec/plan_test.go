@@ -2,6 +2,7 @@ package logspec
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"riskprop/party/dates"
 	"riskprop/party/month"
 	_ "riskprop/party/partytest/hermetic"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -95,6 +97,79 @@ func TestDecide(t *testing.T) {
 		// log retired by release 0.3.0.
 		if got := lettersOf(plan); got != "u"+c.want || plan[0].NewQuota != c.quota {
 			t.Errorf("%s: %s with the quota %d, want u%s with %d", name, got, plan[0].NewQuota, c.want, c.quota)
+		}
+	}
+}
+
+func TestPending(t *testing.T) {
+	s := testbed.NewSessions(t)
+	monthly := config.Amendment{From: "2020-01", Log: "L-MONTH"}
+	endless := amended(t, s.Invite(""), monthly)
+	limited := amended(t, s.Invite("deadline: 150d after MONTH\n"), monthly)
+	repeated := amended(t, endless, config.Amendment{Repeat: "2020-06"})
+	now := time.Date(2020, 12, 15, 0, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		v    *config.Invitation
+		age  int    // months since the first session
+		logs string // as for factsOf, with ? for a missing log that is pending
+	}{
+		"the first day":                      {endless, 0, "eee???????ee"},
+		"the first logs are lost":            {endless, 0, "---???????--"},
+		"the operator lags":                  {endless, 0, "bbb???????ee"},
+		"the operator keeps up":              {endless, 0, "bbbeee????ee"},
+		"a log before a created one is lost": {endless, 0, "bbb--e????ee"},
+		"a log before a used one is lost":    {endless, 0, "bbbb-b????ee"},
+		"the last old log is lost":           {endless, 0, "bbbbbbbbb-be"},
+		"a log was created by name":          {endless, 0, "bee????e??ee"},
+		"and used":                           {endless, 0, "eee????b??ee"},
+		"production has overtaken the pilot": {endless, 3, "beee???ebbbe"},
+		"and a log of the backlog is lost":   {endless, 3, "bee-???ebbbe"},
+		"a log that was once recent is lost": {endless, 3, "beee???-eeee"},
+		"deadlines have passed":              {limited, 0, "------eee?ee"},
+		"and passed after the start":         {limited, 3, "bbbbbb?-eeee"},
+		"a repeat":                           {repeated, 0, "eee??-????ee"},
+	} {
+		began := make(map[string]time.Time)
+		var want []string
+		for i, letter := range c.logs {
+			switch log := "L-" + dates.AddMonths("2020-01", i); letter {
+			case 'b':
+				began[log] = now.AddDate(0, -c.age, 0)
+			case '?':
+				want = append(want, log)
+			}
+		}
+		f := factsOf(strings.ReplaceAll(c.logs, "?", "-"))
+		existed := func(log string) bool { return f.exists(config.Log{Name: log}) }
+		if got := Pending(c.v, now, existed, began); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}
+
+// Whichever months have run, a log is either pending or has been created by "log create".
+func TestPendingAgreesWithDecide(t *testing.T) {
+	v := amended(t, testbed.NewSessions(t).Invite(""), config.Amendment{From: "2020-01", Log: "L-MONTH"})
+	now := time.Date(2020, 12, 15, 0, 0, 0, 0, time.UTC)
+	random := rand.New(rand.NewPCG(1, 2))
+	for range long.Count(10) {
+		letters := []byte("------------")
+		began := make(map[string]time.Time)
+		for range 8 {
+			for i, log := range decide(v, now, factsOf(string(letters)))[1:] {
+				if log.State == Due && letters[i] == '-' {
+					letters[i] = 'e'
+				}
+			}
+			f := factsOf(string(letters))
+			pending := Pending(v, now, func(log string) bool { return f.exists(config.Log{Name: log}) }, began)
+			if len(pending) != strings.Count(string(letters), "-") {
+				t.Fatalf("%s: the pending logs are %v", letters, pending)
+			}
+			if i := random.IntN(11); letters[i] == 'e' {
+				letters[i] = 'b'
+				began["L-"+dates.AddMonths("2020-01", i)] = now
+			}
 		}
 	}
 }

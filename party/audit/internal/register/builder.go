@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/logspec"
 	"riskprop/party"
 	"riskprop/party/audit/internal/heads"
 	"riskprop/party/client"
@@ -72,9 +73,10 @@ type Result struct {
 // builder builds a Result from a Survey.
 type builder struct {
 	Options
-	survey *Survey
-	recent map[string]bool // the months with a session at or after Since
-	result *Result
+	survey  *Survey
+	recent  map[string]bool // the months with a session at or after Since
+	pending []string        // missing logs that the operator need not have created yet
+	result  *Result
 }
 
 // Build verifies the sessions in v and compares them with the months of the invitation.
@@ -89,6 +91,7 @@ func Build(ctx context.Context, v *Survey, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.pending = logspec.Pending(v.known.Invitation, o.Now(), v.isAttested, v.firstSessions())
 	b.addRows(entries)
 	b.setPeriod()
 	b.addCaveats()

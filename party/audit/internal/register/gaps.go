@@ -72,8 +72,7 @@ func (b *builder) mayBeStale(r *Row) bool {
 }
 
 // isUnattested reports whether log may never have existed. That is the case if the invitation gives
-// it a last month but no first month, it is not among the sources, and no bank has agreed to delete
-// it.
+// it a last month but no first month, and nothing shows that it existed.
 func (b *builder) isUnattested(log config.Log) bool {
-	return log.From == "" && log.Until != "" && !b.survey.hasLog(log.Name) && b.survey.consents[log.Name] == nil
+	return log.From == "" && log.Until != "" && !b.survey.isAttested(log.Name)
 }

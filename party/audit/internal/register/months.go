@@ -224,8 +224,8 @@ func (b *builder) setState(r *Row, t config.Terms) {
 	b.reportMissingLog(r, subject, expired || r.Month < b.lastMonth())
 }
 
-// reportMissingLog reports a month whose log is unavailable or incomplete. In an offline audit,
-// this is a deviation only if the month is overdue.
+// reportMissingLog reports a month whose log is unavailable or incomplete, unless the log need not
+// exist yet. In an offline audit, this is a deviation only if the month is overdue.
 func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 	switch {
 	case r.Basis == BasisHeads && r.State == StateUnknown:
@@ -238,6 +238,7 @@ func (b *builder) reportMissingLog(r *Row, subject string, overdue bool) {
 			b.result.Notes.addf(text+".", subject, r.Log)
 		}
 	case r.Basis != BasisNone || b.isUnreadable(r.Log):
+	case r.State == StateUnknown && slices.Contains(b.pending, r.Log): // addNotes lists these logs
 	case b.Party != nil:
 		r.Deviations.addf("%s is on the log %s, which neither responds nor has saved heads", r.Month, r.Log)
 		b.Hooks.Notify(client.Warning, "the log %s of %s does not respond: if it was retired, "+

@@ -106,12 +106,14 @@ func (b *builder) addNotes() {
 	if slices.ContainsFunc(b.result.Months, func(r *Row) bool { return r.Basis == BasisExports }) {
 		notes.addf("Exports cannot show that their month had no further session. Its log or saved heads can.")
 	}
-	var unread, replaced []string
+	var unread, replaced, pending []string
 	for _, log := range b.survey.known.Invitation.Logs(b.Now()) {
 		switch {
 		case b.survey.hasLog(log.Name):
 		case b.isUnreadable(log.Name):
 			unread = append(unread, log.Name)
+		case slices.Contains(b.pending, log.Name) && b.covers(log.From):
+			pending = append(pending, log.Name)
 		case log.Replaced && b.Party != nil:
 			replaced = append(replaced, log.Name)
 		case b.isUnattested(log) && !log.Replaced && b.covers(log.Until):
@@ -124,6 +126,10 @@ func (b *builder) addNotes() {
 	if unread != nil {
 		notes.addf("The months of these logs are omitted, since the configuration names another log, "+
 			"or the bank is not a member of them: %s.", human.Shorten(unread))
+	}
+	if pending != nil {
+		notes.addf("The logs of past months are created gradually, and these need not exist yet: %s. "+
+			"If one was deleted after a run, only a bank's register shows that.", human.Shorten(pending))
 	}
 	if replaced != nil {
 		notes.addf("Earlier editions name logs that neither respond nor have saved heads, "+

@@ -67,6 +67,23 @@ func (v *Survey) hasLog(name string) bool {
 	return slices.ContainsFunc(v.logs, func(s *Source) bool { return s.LogName == name })
 }
 
+// isAttested reports whether the named log is among the sources, or a bank has agreed to delete it.
+func (v *Survey) isAttested(name string) bool { return v.hasLog(name) || v.consents[name] != nil }
+
+// firstSessions returns, for each log, the start of its first session that several banks joined.
+func (v *Survey) firstSessions() map[string]time.Time {
+	first := make(map[string]time.Time)
+	for _, e := range v.entries {
+		history := v.History(e.month)
+		if len(e.starts) < 2 || len(history) == 0 {
+			continue
+		}
+		log := cmp.Or(e.Log, history[0].Excerpt().Log) // an export may not name its log
+		first[log] = cmp.Or(first[log], e.Began)
+	}
+	return first
+}
+
 // Add records the sessions and statements in s.
 func (v *Survey) Add(ctx context.Context, s *Source) (err error) {
 	if s.IsExport {
