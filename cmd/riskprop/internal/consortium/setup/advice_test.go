@@ -422,22 +422,45 @@ func TestChangeAServerSetting(t *testing.T) {
 	}
 }
 
-// The operator's invitation does not show which open months have run, so the hint offers each.
-func TestHintNamesAllOpenMonths(t *testing.T) {
+// The operator's invitation does not show which open months have run, so the hint names the oldest.
+func TestHintNamesAnOpenMonth(t *testing.T) {
 	for _, change := range []string{"--codes three.yaml", "--session edited.yaml", "--codes three.yaml" + threeBanks} {
 		w := newWorkspace(t)
 		w.write("run.yaml", w.read("run.yaml")+"deadline: 70d after MONTH\n")
 		w.start("--from " + month(-6))
 		before := w.terms("a", month(-2)).Digest
 		hint := w.find(w.invite(change), `(.*keeps its terms.*)`)
-		if strings.Contains(hint, month(-5)) || !strings.Contains(hint, "--from "+month(-1)) {
+		from := w.find(hint, `--from (\d+-\d+)`)
+		if w.terms("a", from).Expired() || !w.terms("a", dates.AddMonths(from, -1)).Expired() {
 			t.Error(hint)
 		}
-		w.invite(change + " " + w.find(hint, "(--from "+month(-2)+")"))
+		w.invite(change + " --from " + from)
 		if w.terms("a", month(-2)).Digest == before {
 			t.Errorf("%s: the open month keeps its terms", change)
 		}
 	}
+}
+
+func TestHintNamesTheOldestMonthOfAPilot(t *testing.T) {
+	w := newWorkspace(t)
+	w.write("late.yaml", w.read("run.yaml")+"deadline: 1d after MONTH\n")
+	w.start("--log RISK-MONTH --from " + month(-9))
+	want := func(oldest int) {
+		t.Helper()
+		if got := w.find(w.invite("--session edited.yaml --dry-run"), `--from (\d+-\d+)`); got != month(oldest) {
+			t.Errorf("got %s, want %s", got, month(oldest))
+		}
+	}
+	want(-9)
+	w.invite("--session late.yaml --from " + month(-3))
+	want(-9)
+
+	p, err := config.Load("op/config.yaml", config.ParseParty)
+	clitest.Check(t, err)
+	heads := p.Store().HeadsFile("RISK-" + month(-9))
+	clitest.Check(t, os.MkdirAll(filepath.Dir(heads), 0o700))
+	w.write(heads, "")
+	want(-8)
 }
 
 // After start_by, three of four banks could use up the only run of a pilot's month.

@@ -2,8 +2,6 @@ package setup
 
 import (
 	"bytes"
-	"slices"
-	"strings"
 	"time"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
@@ -75,18 +73,15 @@ func sameTerms(v, w *config.Invitation, month string) bool {
 }
 
 // sayUnchanged tells the operator about settings that stay unchanged, where that may be a surprise.
-func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) {
+func (o InviteOptions) sayUnchanged(u *ui.UI, p *config.Party, after *config.Invitation) {
+	before := p.Invitation
 	if before == nil {
 		return
 	}
 	unchanged := before.Digest() == after.Digest()
 	last, err := after.Terms("last")
-	choices := openMonthFlags(after)
-	isOpen := err == nil && choices != nil
-	from := strings.Join(choices, " or ")
-	if len(choices) > 1 {
-		from = "the first month that has not run (riskprop status --month MONTH shows that), such as " + from
-	}
+	from := adviseFrom(p, after)
+	isOpen := err == nil && from != ""
 	var outdated []string
 	if isOpen && o.Files != nil && (o.From == "" || unchanged) {
 		outdated = withFormerKeys(last.Consortium, after.Consortium())
@@ -109,18 +104,32 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, before, after *config.Invitation) 
 	}
 }
 
-// openMonthFlags returns a --from flag for each of the last few months that can still run under v,
-// oldest first. Only the log shows which of them have run.
-func openMonthFlags(v *config.Invitation) (flags []string) {
-	const limit = 4
-	for ago := range limit {
-		t, err := v.Terms(dates.AddMonths(dates.LastMonth(time.Now()), -ago))
-		if err != nil || t.Consortium == nil || t.Expired() {
+// adviseFrom says which --from applies a change to the past months that can still run under v. It
+// returns "" if there are none. Only the log shows which of them have run.
+func adviseFrom(p *config.Party, v *config.Invitation) string {
+	const lookBack = 120 // months, as far as "riskprop monthly" looks
+	last, oldest := dates.LastMonth(time.Now()), ""
+	for ago := range lookBack {
+		t, err := v.Terms(dates.AddMonths(last, -ago))
+		if err != nil || t.Consortium == nil {
 			break
 		}
-		flags = slices.Insert(flags, 0, "--from "+t.Month)
+		retired, _ := p.HasHeads(t.Excerpt().Log) // on error, the month may still be open
+		if !retired && !t.Expired() {
+			oldest = t.Month
+		}
 	}
-	return flags
+	const howToTell = " (riskprop status --month MONTH shows that)"
+	switch oldest {
+	case "":
+		return ""
+	case last:
+		return "--from " + last
+	case dates.AddMonths(last, 1-lookBack): // neither a first month nor a deadline limits the open months
+		return "the first month that has not run" + howToTell + ", such as --from " + last
+	}
+	return "--from " + oldest + ", the oldest month that may still be open, " +
+		"or with the month after the latest one that has run" + howToTell
 }
 
 // withFormerKeys returns the members of c that have other signing or sealing keys in latest. A new
