@@ -124,6 +124,7 @@ func runPages(t *testing.T, stock string, pages ...string) string {
 	}
 	wrapper := fmt.Sprintf(`#!/bin/bash
 store=--max-store=1500MB # the default once backups and old stores have taken half of the tutorial's 4 GB
+[[ $PWD != */pilot ]] || store=--max-store=7500MB # the default with the pilot's 10 GB
 case "$*" in
 *--accounts*) ;;
 server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d $store ;;

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -9,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
@@ -56,5 +59,32 @@ func TestPooledCommands(t *testing.T) {
 	readme := codeBlocks(pageSection(t, "README.md", "## Your own payments"), "sh")[0]
 	if manual := codeBlocks(readPage(t, "docs/data.md"), "sh test")[0]; strings.ReplaceAll(readme, "./", "") != manual {
 		t.Errorf("the README has\n%sand the manual\n%s", readme, manual)
+	}
+}
+
+// TestPilot runs the commands in docs/pilot.md, which include the strict audits.
+func TestPilot(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	work := filepath.Join(runPages(t, "", "docs/pilot.md"), "pilot")
+	for _, bank := range []string{"alice", "bob", "charlie"} {
+		text, err := os.ReadFile(filepath.Join(work, bank+"-earned.json"))
+		var earned struct {
+			Months []struct{ Month, State string }
+			Total  map[string]struct{ Reported, Cleared, Pending int }
+		}
+		clitest.Check(t, errors.Join(err, json.Unmarshal(text, &earned)))
+		reported, pending := 0, 0
+		for _, group := range earned.Total {
+			reported += group.Reported
+			pending += group.Pending
+		}
+		if fmt.Sprint(earned.Months) != "[{2026-04 recorded} {2026-05 recorded}]" || reported == 0 || pending > 0 {
+			t.Errorf("%s has earned %s", bank, text)
+		}
+	}
+	heads, err := filepath.Glob(filepath.Join(work, "archive", "operator.retired", "*"+store.HeadsExt))
+	if err != nil || len(heads) != 2 {
+		t.Errorf("want the heads of two logs, got %q: %v", heads, err)
 	}
 }
