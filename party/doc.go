@@ -36,6 +36,7 @@
 //   - [riskprop/party/node] connects a machine to a log.
 //   - [riskprop/party/client] logs a party in to the servers.
 //   - [riskprop/party/session] looks sessions up on a log, and follows their progress.
+//   - [riskprop/party/logspec] decides which logs a consortium needs, and with which settings.
 //   - [riskprop/party/local] runs all banks in one process. It has nothing to do with a bank's
 //     local report, which is in package analysis.
 //

@@ -13,13 +13,13 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/logspec"
 	"riskprop/party"
 	"riskprop/party/audit/internal/heads"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/logspec"
 	"riskprop/party/session"
 	"riskprop/schema"
 )

@@ -11,10 +11,10 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/engine/headorder"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 	"riskprop/schema"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 // checkStreams checks the logs' streams and consumers, which only the operator can inspect.

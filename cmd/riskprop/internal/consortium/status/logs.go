@@ -9,10 +9,10 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/logspec"
 	"riskprop/party/store"
 )
 

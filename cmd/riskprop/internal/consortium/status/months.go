@@ -11,10 +11,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"riskprop/cmd/riskprop/internal/engine/monitor"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 	"riskprop/party/month"
 	"riskprop/party/session"
 )

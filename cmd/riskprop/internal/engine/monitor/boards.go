@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"riskprop/bus/jet"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/logspec"
 )
 
 // idlePollInterval is the minimum time between polls of an old log with no open month, unless the

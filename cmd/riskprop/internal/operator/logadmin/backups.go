@@ -14,8 +14,8 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/logspec"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 // backupsByLog returns the paths of the backups in folder, keyed by log name and sorted oldest

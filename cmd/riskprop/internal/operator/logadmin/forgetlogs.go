@@ -14,9 +14,9 @@ import (
 	"riskprop/bus/archive"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/flags"
-	"riskprop/party/logspec"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 // retireLogs deletes the logs that the members have agreed to delete, and their backups. It first

@@ -18,10 +18,10 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 	"riskprop/schema"
 )
 

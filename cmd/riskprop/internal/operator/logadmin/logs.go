@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"riskprop/bus/jet"
-	"riskprop/party/logspec"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 // several reports whether the configuration names multiple logs, or one log with an end month.

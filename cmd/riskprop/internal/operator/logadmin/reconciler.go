@@ -12,8 +12,8 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
-	"riskprop/party/logspec"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/logspec"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 // RestoreOptions holds the flags of the "log restore" command.

@@ -5,8 +5,8 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/logspec"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 // sayCapacity prints an existing log's per-member quota and replica count.

@@ -14,8 +14,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/service"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
-	"riskprop/party/logspec"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 )
 
 // lagThreshold is how long heads may be missing from the common stream before the watcher warns.

@@ -12,9 +12,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/jet"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/logspec"
 )
 
 // serverTimeout is how long to wait for a server to start. It also limits the cleanup after a

@@ -16,10 +16,10 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/logspec"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/logspec"
 	"riskprop/party/store"
 	"riskprop/schema"
 )
