@@ -75,9 +75,9 @@ func (rec recording) Choices(e Entry) map[string]string {
 	if own := rec.report.history.own; own.Listed != nil && !own.lists(e.ID) {
 		cleared = ledger.ClearedOnPage
 	}
-	// Do not offer an undated clearance for a reported account: it would withdraw all the account's
-	// reports.
-	if date != "" || rec.report.labels.Reports[e.ID] == nil {
+	// Do not offer a clearance without a day if it would withdraw one of the account's reports.
+	isWithdrawn := func(o TiedOutcome) bool { return o.Reported && (date == "" || date == o.Month()) }
+	if !slices.ContainsFunc(rec.report.outcomes(e.ID), isWithdrawn) {
 		lines[ledger.Cleared] = url.PathEscape(rec.Line(e.ID, cleared, date))
 	}
 	return lines
@@ -85,14 +85,16 @@ func (rec recording) Choices(e Entry) map[string]string {
 
 // date returns the date to record with an outcome: the day of the account's largest payment in
 // rec.Month, or else the month itself. An outcome dated in an earlier month would leave the alert
-// open. The result is "" if the labels file has no dates.
+// open, and one on the day of a report would repeat or withdraw it. The result is "" if the labels
+// file has no dates.
 func (rec recording) date(id string) string {
 	if !rec.HasDates() {
 		return ""
 	}
-	b := rec.report.book()
+	b, outcomes := rec.report.book(), rec.report.labels.History[ledger.NormalizeID(id)]
 	rows := without(b.rowsOf(b.number(id)), func(row ledger.Payment) bool {
-		return row.Date == 0 || ledger.Outcome{Date: row.Date}.Month() != rec.Month
+		report := ledger.Outcome{Reported: true, Date: row.Date}
+		return row.Date == 0 || report.Month() != rec.Month || slices.Contains(outcomes, report)
 	})
 	if len(rows) == 0 {
 		return rec.Month

@@ -124,7 +124,7 @@ func (r *Report) verdicts(runs ...storedRun) verdicts {
 	all := make(verdicts)
 	for i, s := range runs {
 		for id, by := range s.listedBy() {
-			v := nearestOutcome(r.outcomesSince(s.frozen, id), s.Month)
+			v := nearestOutcome(r.outcomesSince(s.listing, id), s.Month)
 			v.by = by
 			id = ledger.NormalizeID(id)
 			if all[id].by == 0 && (i == 0 || v.outcome != outcomePending) {
@@ -138,18 +138,21 @@ func (r *Report) verdicts(runs ...storedRun) verdicts {
 // caseMonths is how many months of later payments an alert's investigation may cover.
 const caseMonths = 2
 
-// nearestOutcome returns the outcome whose date is closest to month, so that a later case does not
-// change an earlier verdict. It ignores outcomes dated more than caseMonths after month. In a tie,
-// a dated report wins; otherwise the last outcome in the list wins.
-func nearestOutcome(outcomes []ledger.Outcome, month string) verdict {
+// nearestOutcome returns the outcome that counts for the month closest to month, so that a later
+// case does not change an earlier verdict. It ignores outcomes about payments more than caseMonths
+// after month, and the clearance of an earlier month's alert. In a tie, a dated report wins;
+// otherwise the last outcome in the list wins.
+func nearestOutcome(outcomes []TiedOutcome, month string) verdict {
 	v := verdict{distance: math.Inf(1)}
 	for _, o := range outcomes {
-		later := monthNumber(cmp.Or(o.Month(), month)) - monthNumber(month)
+		later := monthNumber(cmp.Or(o.AlertMonth(), month)) - monthNumber(month)
 		distance := math.Abs(float64(later))
 		if o.Reported && o.Month() != "" {
 			distance -= 0.5
 		}
-		if distance > v.distance || (month != "" && later > caseMonths) {
+		laterCase := month != "" && later > caseMonths && o.AlertMonth() == o.Month()
+		earlierClearance := later < 0 && o.Alert != "" && !o.Reported
+		if distance > v.distance || laterCase || earlierClearance {
 			continue
 		}
 		v = verdict{outcome: outcomeCleared, distance: distance}

@@ -21,6 +21,7 @@ import (
 type testBank struct {
 	*testing.T
 	dir, labels string
+	data        string // parent of the months' data folders, or "" if there are none
 	capacity    int
 	alertLimit  int // number of open alerts, as set by report --alerts
 
@@ -55,6 +56,9 @@ func (p *testBank) run(folder, joint, local string, previous ...string) *Report 
 	l := read(p.T, ledgertest.Rules().Itemized(), accounts, "")
 	result := newResult(run, l, scores)
 	result.RunFolder = filepath.Join(p.dir, folder)
+	if p.data != "" {
+		result.Folder = filepath.Join(p.data, run.month())
+	}
 	var before *Previous
 	for _, dir := range previous {
 		var err error
@@ -68,6 +72,8 @@ func (p *testBank) run(folder, joint, local string, previous ...string) *Report 
 		Limits:  Limits{Capacity: p.capacity, Alerts: p.alertLimit},
 		Freeze:  true, Monthly: p.monthly, LastReport: p.lastReport,
 	})
+	_, err := r.RecordAlerts()
+	p.check(err)
 	p.lastReport = filepath.Base(folder)
 	p.check(r.Write(r.RunFolder))
 	return r

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,38 +22,41 @@ type frozen struct {
 	Joint   []string `json:"joint,omitempty"` // open alerts, in joint rank order
 	Local   []string `json:"local,omitempty"` // top undecided accounts by local rank, at most len(Joint)
 
-	// Known records the outcomes that existed before the run, by account id. It covers the accounts
-	// in Joint and Local, and accounts with an undated outcome. If Month is empty, all outcomes are
-	// treated as undated.
-	//
-	// For a Listed account outside Joint and Local, it has the outcomes that existed when the month
-	// first listed the account.
-	Known map[string][]ledger.Outcome `json:"known,omitempty"`
+	listing
+}
 
-	// Listed has the accounts that a report of Month has listed as alerts. Each report extends it.
-	// It is nil if the month has no such record; see [Report.freeze].
-	//
-	// If the latest report showed an account as cleared despite Known clearances, its value is the
-	// number of clearances at that time. Otherwise it is 0.
-	Listed map[string]int `json:"listed,omitzero"`
+func decodeFrozen(path string) (f frozen, err error) {
+	const maxValues = 1_000_000 // far more ids than a month's reports can list
+	text, err := disk.ReadText(path)
+	if err == nil {
+		err = disk.DecodeJSON(text, &f, maxValues, "known")
+	}
+	return f, err
 }
 
 // readFrozen reads run's [store.FrozenFile]. f is empty unless state is stateRecorded.
 func readFrozen(run store.Run) (f frozen, state string) {
-	const maxValues = 1_000_000 // far more ids than a month's reports can list
-	text, err := disk.ReadText(run.Path(store.FrozenFile))
-	if err == nil {
-		err = disk.DecodeJSON(text, &f, maxValues, "known")
-	}
+	f, err := decodeFrozen(run.Path(store.FrozenFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return frozen{}, stateUnrecorded
 	case err != nil, f.Version != 1, f.Data != run.Data.Digest:
 		return frozen{}, stateDamaged
-	case f.Known == nil:
-		f.Known = make(map[string][]ledger.Outcome)
+	case f.Listed != nil:
+		f.listFrozen()
 	}
 	return f, stateRecorded
+}
+
+// listFrozen adds the alerts in f.Joint and f.Local to the listing.
+func (f *frozen) listFrozen() {
+	alerts := newListing()
+	for id := range f.listedBy() {
+		alerts.Listed[id] = 0
+		alerts.Known[id] = f.Known[id]
+		alerts.Before[id] = f.Known[id]
+	}
+	f.listing = f.with(alerts, func(id string) string { return id })
 }
 
 // freeze returns the alerts of a run that has no results yet; see [Options.Freeze].
@@ -62,13 +66,20 @@ func readFrozen(run store.Run) (f frozen, state string) {
 // telling which alerts were closed by people who had seen them. The month's clearances then close
 // alerts by their dates alone.
 func (r *Report) freeze(monthly bool, lastReport string) storedRun {
-	reports, complete := r.history.reportsOf(r.month(), lastReport)
-	f := frozen{Version: 1, Data: r.Run.Data.Digest, Month: r.month(), Known: make(map[string][]ledger.Outcome)}
+	reports := without(r.history.earlier, func(s storedRun) bool { return s.month() != r.month() || !s.written })
+	isLast := func(s storedRun) bool { return filepath.Base(s.run.Dir) == lastReport }
+	if lastReport != "" && !slices.ContainsFunc(reports, isLast) {
+		reports = append(reports, storedRun{}) // a removed report, whose alerts are unknown
+	}
+	earlier := mergeListings(reports, r.history.spare, r.spelling)
+	complete := earlier.Listed != nil
+	f := frozen{Version: 1, Data: r.Run.Data.Digest, Month: r.month()}
+	f.Known = make(map[string][]ledger.Outcome)
 	if r.Run.Session != "" {
 		f.Joint, f.Local = r.openAlertIDs()
 	}
 	for _, id := range slices.Concat(f.Joint, f.Local) {
-		if outcomes := r.outcomes(id); outcomes != nil {
+		if outcomes := r.labels.History[ledger.NormalizeID(id)]; outcomes != nil {
 			f.Known[id] = outcomes
 		}
 	}
@@ -79,17 +90,19 @@ func (r *Report) freeze(monthly bool, lastReport string) storedRun {
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.labels.Outcomes {
 		_, own := r.ledger.Index(id) // do not retain former customers' ids in later months
-		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), undated) {
+		outcomes := r.labels.History[ledger.NormalizeID(id)]
+		if !own || outcome == "" || !slices.ContainsFunc(outcomes, undated) {
 			continue
 		}
 		if first >= 0 {
 			f.Known[id] = r.history.earlier[first].Known[id]
 		} else if !monthly || complete {
-			f.Known[id] = r.outcomes(id)
+			f.Known[id] = outcomes
 		}
 	}
 	if monthly && complete {
-		f.continueListing(reports, r.ledger)
+		f.listFrozen()
+		f.add(earlier, r.spelling)
 	}
 	return storedRun{frozen: f, state: stateRecorded, written: true, run: r.history.own.run}
 }
@@ -145,17 +158,23 @@ func (f frozen) listedBy() map[string]rankings {
 func (r *Result) month() string { return cmp.Or(r.Run.month(), r.ledger.Month()) }
 
 // outcomes returns an account's outcome history, even if the account no longer exists.
-func (r *Report) outcomes(id string) []ledger.Outcome {
-	return r.labels.History[ledger.NormalizeID(id)]
+func (r *Report) outcomes(id string) []TiedOutcome { return r.outcomesFor(r.history.own.listing, id) }
+
+// outcomesFor returns an account's outcomes as the month with the listing l reads them. A month
+// without a record of its alerts goes by their dates.
+func (r *Report) outcomesFor(l listing, id string) []TiedOutcome {
+	if l.Listed == nil {
+		return Listings{}.Tie(r.labels, id)
+	}
+	return r.history.listings.Tie(r.labels, id)
 }
 
-// outcomesSince returns the account's outcomes that are not in f.Known. Dates cannot identify new
-// outcomes, since they refer to the payments rather than the decision.
-func (r *Report) outcomesSince(f frozen, id string) []ledger.Outcome {
-	list := slices.Clone(r.outcomes(id))
-	for _, known := range f.Known[id] {
-		if at := slices.Index(list, known); at >= 0 {
-			list = slices.Delete(list, at, at+1)
+// outcomesSince returns the account's outcomes that are not in l.Known.
+func (r *Report) outcomesSince(l listing, id string) (list []TiedOutcome) {
+	isNew := addedSince(l.Known[id], r.labels.History[ledger.NormalizeID(id)])
+	for i, o := range r.outcomesFor(l, id) {
+		if isNew[i] {
+			list = append(list, o)
 		}
 	}
 	return list
@@ -184,8 +203,8 @@ func (r *Report) isDecided(id string) bool {
 	if r.history.own.Listed != nil && !reported {
 		return r.isClosed(id)
 	}
-	forMonth := func(o ledger.Outcome) bool { return month != "" && o.Month() >= month }
-	undated := func(o ledger.Outcome) bool { return o.Reported == reported && (o.Month() == "" || month == "") }
+	forMonth := func(o TiedOutcome) bool { return month != "" && o.AlertMonth() >= month }
+	undated := func(o TiedOutcome) bool { return o.Reported == reported && (o.Month() == "" || month == "") }
 	return slices.ContainsFunc(r.outcomes(id), forMonth) ||
-		slices.ContainsFunc(r.outcomesSince(r.history.own.frozen, id), undated)
+		slices.ContainsFunc(r.outcomesSince(r.history.own.listing, id), undated)
 }

@@ -16,6 +16,8 @@ type History struct {
 	previous *Previous   // earlier run to compare with, or nil
 	own      storedRun   // this run's alerts
 	earlier  []storedRun // the bank's earlier runs
+	spare    listing     // the listing in the data folder of this run's month
+	listings Listings    // of all months, including later ones
 }
 
 // storedRun holds the data that Earned needs from a run's folder.
@@ -56,6 +58,14 @@ func (r *Result) ReadHistory(dir string, previous *Previous) History {
 	if old := store.ReadRun(dir); old.Err != nil || old.Data.Digest == r.Run.Data.Digest {
 		h.own = readStoredRun(r.Run.storedIn(dir))
 	}
+	data := make(map[string]string)
+	if month := r.Run.month(); month != "" {
+		h.spare = readSpare(r.Folder)
+		data[month] = r.Folder
+	}
+	if h.own.written && (h.own.Listed != nil || h.own.state != stateRecorded) { // skip a run outside "riskprop monthly"
+		h.own.listing = h.own.with(h.spare, r.spelling)
+	}
 	chain := []string{dir}
 	for at := previous.folder(); at != "" && !slices.Contains(chain, at); at = linkedRun(at) {
 		chain = append(chain, at)
@@ -71,16 +81,21 @@ func (r *Result) ReadHistory(dir string, previous *Previous) History {
 		neighbours, _ := store.AllRuns(parent) // the folder may not exist before the first run
 		runs = append(runs, neighbours...)
 	}
+	var all []storedRun
 	seen := make(map[string]bool)
 	for i, run := range runs {
-		if !r.isOwn(run) || (run.Dir == dir && run.Local == nil) || seen[run.Dir] {
+		if !isOwn(run, r.Run.Bank) || seen[run.Dir] {
 			continue
 		}
 		seen[run.Dir] = true
-		if s := readStoredRun(run); i < len(chain) || (s.month() != "" && s.month() <= r.month()) {
+		s := readStoredRun(run)
+		all = append(all, s)
+		isEarlier := i < len(chain) || (s.month() != "" && s.month() <= r.month())
+		if isEarlier && (run.Dir != dir || run.Local != nil) {
 			h.earlier = append(h.earlier, s)
 		}
 	}
+	h.listings = newListings(all, data)
 	return h
 }
 

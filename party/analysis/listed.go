@@ -1,8 +1,10 @@
 package analysis
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
+	"reflect"
 	"slices"
 
 	"riskprop/bus/disk"
@@ -10,114 +12,177 @@ import (
 	"riskprop/party/store"
 )
 
-// reportsOf returns the earlier reports of month, and whether all of them still have their record
-// of listed alerts. See [Options.LastReport] for lastReport.
-func (h History) reportsOf(month, lastReport string) (reports []storedRun, complete bool) {
-	reports = without(h.earlier, func(s storedRun) bool { return s.month() != month || !s.written })
-	isLast := func(s storedRun) bool { return filepath.Base(s.run.Dir) == lastReport }
-	removed := lastReport != "" && !slices.ContainsFunc(reports, isLast)
-	return reports, !removed && !slices.ContainsFunc(reports, func(s storedRun) bool { return s.Listed == nil })
+// listing records which accounts the reports of a month have listed as alerts, so that an outcome
+// closes only an alert that somebody could have seen. It is stored in each report's
+// [store.FrozenFile], and as a spare in the [store.ListedFile] of the month's data folder.
+type listing struct {
+	// Known records outcomes that are no decision on the month's alerts, by account id. It covers
+	// the frozen alerts, alerts that were open when first listed, and accounts with an undated
+	// outcome. If the run has no month, all outcomes are treated as undated.
+	Known map[string][]ledger.Outcome `json:"known,omitempty"`
+
+	// Listed has the accounts that a report of the month has listed as alerts. Each report extends
+	// it. It is nil if the month has no such record; see [Report.freeze].
+	//
+	// If the latest report showed an account as cleared despite Known clearances, its value is the
+	// number of clearances at that time. Otherwise it is 0.
+	Listed map[string]int `json:"listed,omitzero"`
+
+	// Before has all outcomes that a Listed account had when it was first listed. Release 0.10.0
+	// omitted it, so it may lack an account outside the frozen alerts.
+	Before map[string][]ledger.Outcome `json:"before,omitempty"`
 }
 
-// continueListing begins f's record of listed alerts with its frozen alerts and those of the month's
-// earlier reports. l has the current spelling of the ids.
-func (f *frozen) continueListing(reports []storedRun, l *ledger.Ledger) {
-	f.Listed = make(map[string]int)
-	for id := range f.listedBy() {
-		f.Listed[id] = 0
+func newListing() listing {
+	return listing{Known: make(map[string][]ledger.Outcome), Listed: make(map[string]int),
+		Before: make(map[string][]ledger.Outcome)}
+}
+
+// readSpare returns the listing in the data folder dir. Its Listed is nil if none is readable.
+func readSpare(dir string) listing {
+	f, err := decodeFrozen(filepath.Join(dir, store.ListedFile))
+	if dir == "" || err != nil || f.Version != 1 {
+		return listing{}
 	}
+	return f.listing
+}
+
+// mergeListings returns a month's listing from those of its reports and from spare, with each id as
+// spell returns it. Its Listed is nil if some report's alerts are unknown.
+func mergeListings(reports []storedRun, spare listing, spell func(string) string) listing {
+	merged := newListing()
 	for _, s := range reports {
-		for stored, closedWith := range s.Listed {
-			id := stored
-			if at, found := l.Find(stored); found { // a corrected export may spell the id differently
-				id = l.Accounts[at].ID
-			}
-			f.list(id, s.Known[stored])
-			f.Listed[id] = max(f.Listed[id], closedWith)
+		if s.Listed == nil && spare.Listed == nil {
+			return listing{}
+		}
+		merged.add(s.listing, spell)
+	}
+	merged.add(spare, spell)
+	return merged
+}
+
+// add adds the alerts of other to l, with each id as spell returns it.
+func (l listing) add(other listing, spell func(string) string) {
+	for stored, closedWith := range other.Listed {
+		id := spell(stored)
+		if !l.lists(id) {
+			l.Known[id] = other.Known[stored]
+		}
+		l.Listed[id] = max(l.Listed[id], closedWith)
+		if other.hasBefore(stored) && !l.hasBefore(id) {
+			l.Before[id] = other.Before[stored]
 		}
 	}
+}
+
+// with returns a copy of l that includes the alerts of other. Its Listed is nil if both are.
+func (l listing) with(other listing, spell func(string) string) listing {
+	if l.Listed == nil && other.Listed == nil {
+		return l
+	}
+	sum := newListing()
+	maps.Copy(sum.Known, l.Known) // it may have accounts that are not listed
+	sum.add(l, spell)
+	sum.add(other, spell)
+	return sum
 }
 
 // lists reports whether a report of the month has listed account id as an alert.
-func (f frozen) lists(id string) bool {
-	_, found := f.Listed[id]
+func (l listing) lists(id string) bool {
+	_, found := l.Listed[id]
 	return found
 }
 
-// list records that account id is an alert, and that known are its outcomes so far. It does nothing
-// if the account is already listed.
-func (f *frozen) list(id string, known []ledger.Outcome) {
-	if !f.lists(id) {
-		f.Listed[id] = 0
-		f.Known[id] = known
-	}
+func (l listing) hasBefore(id string) bool {
+	_, found := l.Before[id]
+	return found
 }
 
-// listAlerts adds r's alerts to f, if f has a record of listed alerts. It reports whether f has
-// changed.
-func (r *Report) listAlerts(f *frozen) bool {
-	if f.Listed == nil {
-		return false
+// spelling returns id as r's data spell it, which a corrected export may have changed.
+func (r *Result) spelling(id string) string {
+	if at, found := r.ledger.Find(id); found {
+		return r.ledger.Accounts[at].ID
 	}
-	before := maps.Clone(f.Listed)
+	return id
+}
+
+// listAlerts returns a copy of l that includes r's alerts, or l if its Listed is nil.
+func (r *Report) listAlerts(l listing) listing {
+	if l.Listed == nil {
+		return l
+	}
+	l = l.with(listing{}, r.spelling)
 	for _, e := range r.work().Alerts {
-		known := f.Known[e.ID] // a decision must not become known, or it would no longer count
-		if e.Status.Open() {
-			known = r.outcomes(e.ID)
+		outcomes := r.labels.History[ledger.NormalizeID(e.ID)]
+		if !l.hasBefore(e.ID) && (!l.lists(e.ID) || e.Status.Open()) {
+			l.Before[e.ID] = outcomes
 		}
-		f.list(e.ID, known)
-		f.Listed[e.ID] = 0
-		if e.Status == StatusCleared && f.Known[e.ID] != nil {
-			f.Listed[e.ID] = len(clearances(r.outcomes(e.ID)))
+		if !l.lists(e.ID) && e.Status.Open() { // a decision must not become known, or it would no longer count
+			l.Known[e.ID] = outcomes
+		}
+		l.Listed[e.ID] = 0
+		if e.Status == StatusCleared && l.Known[e.ID] != nil {
+			l.Listed[e.ID] = len(clearances(r.outcomes(e.ID)))
 		}
 	}
-	return !maps.Equal(before, f.Listed)
+	return l
 }
 
-// RecordAlerts adds alerts that no report of the month has listed yet to the [store.FrozenFile] of
-// a result from [Read]. It returns the report whose page relies on that record, or r on failure.
-// Thus an interruption cannot leave a page whose alerts the next one opens again.
+// withAlertsListed returns a copy of r whose listing includes r's alerts.
+func (r *Report) withAlertsListed() *Report {
+	listed := *r
+	listed.history.own.listing = r.listAlerts(r.history.own.listing)
+	return &listed
+}
+
+// RecordAlerts adds r's alerts to the month's listing in the data folder, and in the run's folder if
+// that has one. It returns the report whose page relies on that record, or r on failure. Thus an
+// interruption cannot leave a page whose alerts the next one opens again.
 func (r *Report) RecordAlerts() (*Report, error) {
 	if r.history.own.Listed == nil {
 		return r, nil
 	}
 	defer disk.LockFolder(r.RunFolder)()
-	f, _ := readFrozen(r.Run.storedIn(r.RunFolder)) // another report may have extended it meanwhile
-	if r.listAlerts(&f) {
-		out := disk.Output{Dir: r.RunFolder, Private: true, Shared: true}
-		if err := out.Write(disk.File{Path: r.Run.FileName(store.FrozenFile), Data: marshal(f)}); err != nil {
-			return r, err
+	f, _ := readFrozen(r.Run.storedIn(r.RunFolder)) // another report may have extended either record meanwhile
+	spare := readSpare(r.Folder)
+	all := r.listAlerts(f.with(spare, r.spelling).with(r.history.own.listing, r.spelling))
+	write := func(dir, name string, f frozen) error {
+		if maps.Equal(f.Listed, all.Listed) && reflect.DeepEqual(f.Before, all.Before) {
+			return nil
 		}
+		f.listing = all
+		return store.Write(filepath.Join(dir, name), marshal(f))
+	}
+	var err error
+	if r.Folder != "" {
+		err = write(r.Folder, store.ListedFile, frozen{Version: 1, Month: r.month(), listing: spare})
+	}
+	if f.Listed != nil { // then the spare is optional, since investigators may be unable to write to the data
+		err = write(r.RunFolder, r.Run.FileName(store.FrozenFile), f)
+	}
+	if err != nil {
+		return r, err
 	}
 	return r.withAlertsListed(), nil
-}
-
-// withAlertsListed returns a copy of r whose record of listed alerts includes r's alerts.
-func (r *Report) withAlertsListed() *Report {
-	listed := *r
-	listed.history.own.Listed = maps.Clone(r.history.own.Listed)
-	listed.history.own.Known = maps.Clone(r.history.own.Known)
-	r.listAlerts(&listed.history.own.frozen)
-	return &listed
 }
 
 // isClosed reports whether account id has a clearance that was added after a report of this month
 // had listed it. The clearance must not be about an earlier month, unless it repeats a known one.
 func (r *Report) isClosed(id string) bool {
-	all := clearances(r.outcomes(id))
-	if !r.history.own.lists(id) {
-		return slices.ContainsFunc(all, func(o ledger.Outcome) bool { return o.OnPage && o.Month() == r.month() })
+	own, all := r.history.own, clearances(r.outcomes(id))
+	if !own.lists(id) {
+		return slices.ContainsFunc(all, func(o TiedOutcome) bool { return o.OnPage && o.Month() == r.month() })
 	}
-	forMonth := func(o ledger.Outcome) bool { return o.Month() == "" || o.Month() >= r.month() }
+	forMonth := func(o TiedOutcome) bool { return cmp.Or(o.Month(), r.month()) >= r.month() }
 	// Once a copy of a known line has closed the alert, correcting that line must not reopen it.
-	if n := r.history.own.Listed[id]; n > 0 && len(all) >= n && slices.ContainsFunc(all, forMonth) {
+	if n := own.Listed[id]; n > 0 && len(all) >= n && slices.ContainsFunc(all, forMonth) {
 		return true
 	}
-	return slices.ContainsFunc(clearances(r.outcomesSince(r.history.own.frozen, id)), func(o ledger.Outcome) bool {
-		return forMonth(o) || slices.Contains(r.history.own.Known[id], o)
+	return slices.ContainsFunc(clearances(r.outcomesSince(own.listing, id)), func(o TiedOutcome) bool {
+		return forMonth(o) || slices.Contains(own.Known[id], o.Outcome)
 	})
 }
 
-func clearances(outcomes []ledger.Outcome) []ledger.Outcome {
-	return without(outcomes, func(o ledger.Outcome) bool { return o.Reported })
+func clearances(outcomes []TiedOutcome) []TiedOutcome {
+	return without(outcomes, func(o TiedOutcome) bool { return o.Reported })
 }

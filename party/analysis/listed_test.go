@@ -22,6 +22,7 @@ const (
 func newMonthlyBank(t *testing.T) *testBank {
 	p := newTestBank(t)
 	p.monthly = true
+	p.data = t.TempDir()
 	return p
 }
 
@@ -111,6 +112,7 @@ func TestConcurrentReportsRecordAllAlerts(t *testing.T) {
 	for _, p.alertLimit = range []int{5, 3} {
 		r := p.report(jointMarch, "abcdef")
 		p.check(os.WriteFile(filepath.Join(r.RunFolder, "alerts.json"), first, 0o600)) // as both have read it
+		p.check(os.RemoveAll(p.data))
 		reports = append(reports, r)
 	}
 	for _, r := range reports {
@@ -150,6 +152,7 @@ func TestClosedWorkSurvivesLostRecord(t *testing.T) {
 			p.report(jointMarch, "abcd")
 			p.labels = "a,cleared,2026-03 b,cleared,2026-04-08"
 			lose(p)
+			p.check(os.RemoveAll(p.data))
 			for _, folder := range []string{repeatedMarch, jointMarch, repeatedMarch} {
 				p.wantOpenCases(p.report(folder, "abcd"), "c d")
 			}
@@ -164,6 +167,7 @@ func TestUndatedClearanceSurvivesLostFolder(t *testing.T) {
 	p.report(localMarch, "abcd")
 	p.labels = "a,cleared"
 	p.check(os.RemoveAll(filepath.Join(p.dir, localMarch)))
+	p.check(os.RemoveAll(p.data))
 	for _, folder := range []string{localMarch, jointMarch} {
 		p.wantOpenCases(p.report(folder, "abcd"), "b c")
 	}

@@ -53,14 +53,14 @@ func (r Run) month() string { return string(store.MonthOf(r.Session, r.Parameter
 // run.json is dated by its folder name. Local reports are ignored.
 func (r *Result) FindPrevious(dir string) (folder string) {
 	runs, _ := store.Runs(dir) // dir may not exist before the first run
-	runs = slices.DeleteFunc(runs, func(run store.Run) bool { return !r.isOwn(run) || run.Local != nil })
+	runs = slices.DeleteFunc(runs, func(run store.Run) bool { return !isOwn(run, r.Run.Bank) || run.Local != nil })
 	latest, _ := store.LatestBefore(runs, store.Month(r.Run.month()), r.compareRuns)
 	return latest.Dir
 }
 
-// isOwn reports whether run belongs to this bank. It returns true for a damaged run.
-func (r *Result) isOwn(run store.Run) bool {
-	return run.Bank == r.Run.Bank || (run.Err != nil && !run.Missing())
+// isOwn reports whether run belongs to bank. It returns true for a damaged run.
+func isOwn(run store.Run, bank string) bool {
+	return run.Bank == bank || (run.Err != nil && !run.Missing())
 }
 
 // compareRuns orders one month's runs so that the preferred run sorts last. If [store.Run.Rank]

@@ -10,6 +10,7 @@ import (
 // docs/formats.md. A clearance is an event that marks the account as [Cleared].
 type caseHistory struct {
 	reports     []Event    // reports not withdrawn, at most one per month, sorted by date
+	allReports  []Event    // reports not withdrawn, at most one per date, in the order of their lines
 	clearing    Event      // latest clearance; a report on a later line resets it unless both have dates
 	other       Event      // latest event that is neither a report nor a clearance
 	withdrawals []conflict // reports withdrawn by a clearance
@@ -117,7 +118,7 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 	for _, i := range own {
 		switch e := &events[i]; {
 		case reports[e.Date] == e:
-			h.reports = append(h.reports, *e)
+			h.allReports = append(h.allReports, *e)
 			above[e.month()] = e
 		case e.Meaning == Cleared && e.Dated() && e.Line > 0:
 			if report := cmp.Or(above[e.month()], above[0]); report != nil && report.Line > 0 {
@@ -128,6 +129,7 @@ func replay(events []Event, own []uint32) (h caseHistory) {
 	if last := &events[own[len(own)-1]]; last.Meaning == Open && h.overrides(*last) {
 		h.ignored = last
 	}
+	h.reports = slices.Clone(h.allReports)
 	slices.SortFunc(h.reports, func(a, b Event) int { return cmp.Compare(a.Date, b.Date) })
 	h.reports = slices.CompactFunc(h.reports, func(a, b Event) bool { return a.month() == b.month() })
 	return h

@@ -54,8 +54,8 @@ type Labels struct {
 	Reports map[string][]Date
 
 	// History lists each account's clearances and reports, keyed by [NormalizeID]. It omits
-	// withdrawn reports and keeps the earliest remaining report of each month. Outcomes are in file
-	// order, unless the file was exported from a case management system.
+	// withdrawn reports, and has one report for each date. Outcomes are in file order,
+	// unless the file was exported from a case management system.
 	History map[string][]Outcome
 
 	// labelled counts the accounts with a label or outcome; found counts how many of them are in
@@ -173,7 +173,7 @@ func (j *Journal) buildLabels(l *Ledger, spell func(id string) string, keep func
 		}
 		normal := NormalizeID(id)
 		for _, i := range own {
-			if e := j.Events[i]; e.Meaning == Cleared || slices.Contains(h.reports, e) {
+			if e := j.Events[i]; e.Meaning == Cleared || slices.Contains(h.allReports, e) {
 				outcome := Outcome{Reported: e.Meaning == Reported, Date: e.Date, OnPage: e.Word == ClearedOnPage}
 				labels.History[normal] = append(labels.History[normal], outcome)
 			}

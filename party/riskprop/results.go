@@ -90,7 +90,9 @@ func (r *run) newReport(result *analysis.Result, l *ledger.Ledger) (*analysis.Re
 		o.Labels, err = r.readLabels(l)
 	}
 	o.Freeze = err == nil
-	return analysis.NewReport(result, o), cmp.Or(err, previousErr)
+	report := analysis.NewReport(result, o)
+	_, _ = report.RecordAlerts() // only the spare is at stake, since the result's files have the alerts too
+	return report, cmp.Or(err, previousErr)
 }
 
 // readLabels returns the bank's labels from the data folder. Its messages and errors may be logged,

@@ -23,7 +23,7 @@ var (
 	// DataFiles adds the files that "riskprop monthly" may write when it sets the initial scores.
 	DataFiles = slices.Concat(PreparedFiles, []string{ReasonsFile, UnscaledFile})
 
-	dataLayout  = slices.Concat(layout{recordFile}, DataFiles, layout{cacheFolder})
+	dataLayout  = slices.Concat(layout{recordFile, ListedFile}, DataFiles, layout{cacheFolder})
 	cacheLayout = layout{CachedLedger, CachedFeatures}
 	runLayout   = layout{RunFile, checksumsFile, originalOf(ScoresFile), originalOf(CasesFile), ScoresFile,
 		UnrankedFile, UnmatchedFile, FrozenFile, EarnedFile, CasesFile, GraphFile, ReportFile}

@@ -102,6 +102,10 @@ type Sent struct {
 	// reconstructed from stored results.
 	Transcript string `json:"transcript,omitempty"`
 	MaxRuns    int    `json:"max_runs"` // run limit in force, or 0 for no limit
+
+	// Tied says that the run's release trains on a report in the month of its alert. Releases up to
+	// 0.10.0 went by its date.
+	Tied bool `json:"tied,omitempty"`
 }
 
 const sentSuffix = ".sent"

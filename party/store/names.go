@@ -19,6 +19,7 @@ const (
 	UnscaledFile = "unscaled.csv"
 
 	recordFile  = "monthly.json"
+	ListedFile  = ".riskprop-listed.json" // a spare record of the alerts that the month's reports have listed
 	cacheFolder = ".riskprop-cache"
 )
 

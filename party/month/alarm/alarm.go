@@ -22,6 +22,7 @@ const (
 	Mangled              // there is no model, and a spreadsheet appears to have changed the ids of reports
 	Key                  // an attempt has abandoned its key
 	Doubt                // another finding in the export, which "riskprop prepare" would refuse
+	Words                // the labels have more lines with unknown words than reports
 )
 
 // Alarm describes one anomaly. Alarms can be compared with ==.

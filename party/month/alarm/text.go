@@ -22,6 +22,8 @@ const (
 		"lines are missing, or the word for a report has changed"
 	mangledText = "the labels train no model: a spreadsheet seems to have dropped leading zeros or rounded the id " +
 		"in %s of the reports. Restore the ids as text"
+	wordsText = "the labels have more lines with unknown words than reports, and those lines train no model; " +
+		"a --dry-run of that month shows the words: list them under reported, cleared or open in labels.yaml"
 
 	keyText    = "a key was abandoned: "
 	abortText  = "%s ended %s in round %s, after its key generation had begun"
@@ -46,6 +48,8 @@ func (a Alarm) String() string {
 		return fmt.Sprintf(fallText, a.Before, a.Now)
 	case Mangled:
 		return fmt.Sprintf(mangledText, a.Now)
+	case Words:
+		return wordsText
 	case Key:
 		if a.reason == "" {
 			return keyText + a.Abort.String()
@@ -100,6 +104,9 @@ func parse(text string) Alarm {
 	}
 	if f := scanMangled(text); f != nil {
 		return Alarm{Kind: Mangled, Now: f[0]}
+	}
+	if text == wordsText {
+		return Alarm{Kind: Words}
 	}
 	if text == doublingText {
 		return Alarm{Kind: Doubling}

@@ -55,6 +55,9 @@ func (b *Builder) Build(ctx context.Context, next step.Step, training Training, 
 			return mapping.CheckLines()
 		}
 	}
+	if old, err := b.Folders.Record(b.Month); err == nil && !old.Exists() {
+		training = b.asSent(training)
+	}
 	return b.build(ctx, b.Month, next, b.newScorer(training, late))
 }
 
@@ -64,6 +67,15 @@ func (b *Builder) hasSent(in step.Inputs) bool {
 	sessions, _, _ := sent.Sessions(b.Config, string(b.Month)) // the caller of Build has reported both errors
 	old, _ := b.Folders.Record(b.Month)
 	return sessions != nil && (!old.Exists() || old.Export == in.Export)
+}
+
+// asSent returns training as the month's latest run has read it, so that its data can be rebuilt.
+func (b *Builder) asSent(training Training) Training {
+	h, _ := sent.ReadHistory(b.Config, string(b.Month), nil) // the caller has reported the error
+	if n := len(h.Runs); n > 0 && h.Runs[n-1].Transcript != "" && !h.Runs[n-1].Tied {
+		training.outcomes = training.written
+	}
+	return training
 }
 
 func (b *Builder) newScorer(training Training, late bool) *scorer {
@@ -109,7 +121,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		return err
 	}
 	if s != nil {
-		found.alarms = append(found.alarms, s.alarms()...)
+		found.alarms = append(found.alarms, s.alarms(b.hasSent(next.Inputs))...)
 	}
 	record := old.Rebuilt(next.Inputs, found.alarms)
 	if next.Kind == step.Reuse {
@@ -147,6 +159,8 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		return err
 	}
 	defer remove()
+	spare := copyOf(filepath.Join(b.Folders.Dir(month), store.ListedFile), store.ListedFile)
+	_ = disk.Output{Dir: dir, Private: true}.Write(spare) // it may be missing, and the next report writes it again
 	return b.Folders.Replace(month, dir)
 }
 

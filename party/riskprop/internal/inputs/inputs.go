@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 
+	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
@@ -39,7 +40,8 @@ type Options struct {
 
 // Training is a snapshot of the labels and experience files used to train a month's model.
 type Training struct {
-	outcomes   *outcomes.Snapshot
+	outcomes   *outcomes.Snapshot // with each report in the month of its alert
+	written    *outcomes.Snapshot // with the dates as written
 	experience []ledger.File
 }
 
@@ -70,7 +72,14 @@ func (r *Reader) Upload() error { return r.uploadErr }
 func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 	r.uploadErr = nil
 	settings := r.Config.Monthly
-	r.training.outcomes = r.labels.Read()
+	if written := r.labels.Read(); written != r.training.written { // a new listing ties no existing outcome
+		r.training.written = written
+		r.training.outcomes = written
+		if settings.Learn {
+			months := append(r.Month.History(), r.Month)
+			r.training.outcomes = written.Tied(analysis.ReadListings(r.Config.Store(), months))
+		}
+	}
 	in.Visible = settings.Learn && settings.ShowReports
 	in.Codes = hex.EncodeToString(r.Terms.Codes[:])
 	in.Export, err = r.Exports.Digest(r.Month)
@@ -85,6 +94,9 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 			return in, err
 		}
 		text = append(text, r.training.outcomes.TrainingDigest...)
+		if r.training.outcomes.HasUnknownWords() { // defining the words must lift the alarm
+			text = append(text, "unknown words"...)
+		}
 		for _, file := range r.training.experience {
 			text = append(text, store.Digest(file.Data)...)
 		}

@@ -35,7 +35,7 @@ func describeFiles(dir string) map[string]step.File {
 // file that comes out as it was first written. It is therefore safe for data that a session has
 // used. The caller must hold the month's lock.
 func (b *Builder) Repair(ctx context.Context, training Training, late bool, needed ...string) error {
-	return b.repair(ctx, b.Month, b.newScorer(training, late), needed)
+	return b.repair(ctx, b.Month, b.newScorer(b.asSent(training), late), needed)
 }
 
 // repair is like Repair for any month. s is nil for an earlier month, whose initial scores cannot be

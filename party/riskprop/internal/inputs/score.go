@@ -6,8 +6,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
 	"riskprop/bus/disk"
 	"riskprop/party/client"
@@ -19,6 +17,7 @@ import (
 	"riskprop/party/month/alarm"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/notify"
+	"riskprop/party/riskprop/internal/outcomes"
 	"riskprop/party/store"
 	"riskprop/schema"
 )
@@ -36,13 +35,19 @@ type scorer struct {
 	lostReports int   // set by learn if it has no reports to train on; see mangledReports
 }
 
-// alarms returns an alarm if training is enabled and the number of reported accounts has fallen
-// sharply.
-func (s *scorer) alarms() alarm.List {
-	if fall := s.training.outcomes.Fall; s.Config.Monthly.Learn && fall != nil {
-		return alarm.List{*fall}
+// alarms returns the alarms about the labels, if training is enabled. sent says that the month has
+// sent scores from the same export, so that other words could no longer change them.
+func (s *scorer) alarms(sent bool) (list alarm.List) {
+	if !s.Config.Monthly.Learn {
+		return nil
 	}
-	return nil
+	if fall := s.training.outcomes.Fall; fall != nil {
+		list = append(list, *fall)
+	}
+	if s.training.outcomes.HasUnknownWords() && !sent {
+		list = append(list, alarm.Alarm{Kind: alarm.Words})
+	}
+	return list
 }
 
 // score sets the initial scores of the prepared data in dir. They come from a model if there is
@@ -193,10 +198,10 @@ func (s *scorer) warnOfUnusedWords() {
 	}
 }
 
-// addLabels sets m's labels and assigns a month to each undated report. A report keeps the month it
-// was first assigned. A new report gets the month of the latest run, whose alerts are under
-// investigation, or the current month if there was no run. A month that ended with only a local
-// report counts as having a run.
+// addLabels sets m's labels, with each report in the month of its alert, and assigns a month to each
+// undated report. Such a report keeps the month it was first assigned. Without an alert, it gets the
+// month of the latest run, or the current month if there was no run. A month that ended with only a
+// local report counts as having a run.
 func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	journal := s.training.outcomes.Journal
 	m.Labels = journal.Select(m.Ledger, func(id string, reports []ledger.Event, _ ledger.Event) bool {
@@ -207,6 +212,16 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 		return own || reports[0].Date == 0
 	})
 	m.Dates = m.Labels.Dates
+	alerted := s.training.outcomes.Alerted
+	for id, written := range m.Labels.Reports {
+		if dates := alerted[ledger.NormalizeID(id)].Dates; dates != nil && !slices.Equal(dates, written) {
+			m.Labels.Reports[id] = slices.Clone(dates)
+			delete(m.Dates, id) // learn takes this for the date of a report that ByID has
+			if m.Labels.Outcomes[id] == ledger.Reported {
+				m.Dates[id] = dates[len(dates)-1]
+			}
+		}
+	}
 	s.Notifier.WarnRedacted(s.Month, journal.Name, journal.Strangers(m.Ledger, m.Labels))
 	latest := string(s.Month)
 	seen := make(map[string]string)
@@ -230,15 +245,14 @@ func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 		if dates[0] != 0 {
 			continue
 		}
-		month := cmp.Or(seen[id], latest)
-		date, _ := strconv.Atoi(strings.Replace(month, "-", "", 1) + "15") // the 15th, as YYYYMMDD
+		month := cmp.Or(seen[id], alerted[ledger.NormalizeID(id)].Alert, latest)
 		record.Undated[id] = month
-		dates[0] = ledger.Date(date)
+		dates[0] = outcomes.MiddleOf(month)
 		m.Dates[id] = cmp.Or(m.Dates[id], dates[0])
 	}
 	if n := len(record.Undated); n > 0 {
-		s.Notifier.Notify(client.Warning, "%s without a date; new ones are assigned to %s. "+
-			"If the date column has a different name, set it in %s",
+		s.Notifier.Notify(client.Warning, "%s without a date; new ones are assigned to the month of their "+
+			"alert, or else to %s. If the date column has a different name, set it in %s",
 			human.Count(n, "report"), latest, store.LabelFormatFile)
 	}
 	return nil

@@ -170,6 +170,7 @@ func (w *Writer) writeLocal(terms config.Terms, record step.Record, outcomes *ou
 		Limits: analysis.Limits{Capacity: w.Config.Monthly.Alerts},
 		Freeze: true, Monthly: true, LastReport: record.LastReport(), Warn: warn,
 	})
+	_, _ = report.RecordAlerts() // only the spare is at stake, since the report's files have the alerts too
 	if err := w.Config.Store().ReplaceLocal(month, warn, report.Files("")...); err != nil {
 		return err
 	}

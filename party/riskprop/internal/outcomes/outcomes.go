@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"riskprop/party/config"
@@ -33,7 +32,8 @@ type State struct {
 // Snapshot is the immutable result of reading the labels once.
 type Snapshot struct {
 	Journal  *ledger.Journal
-	Reported []*Reported // reported accounts, sorted by ID
+	Reported []*Reported         // reported accounts, sorted by ID
+	Alerted  map[string]Reported // those of Reported that have been alerts; set by Tied
 	State    State
 	Fall     *alarm.Alarm // alarm for a sharp fall in the number of reported accounts, or nil
 
@@ -58,12 +58,21 @@ func (o *Snapshot) Labels(l *ledger.Ledger, wanted func(id string) bool) ledger.
 	return labels
 }
 
-// HasReportIn reports whether any "reported" event is dated in month.
+// HasReportIn reports whether any report is dated in month.
 func (o *Snapshot) HasReportIn(month store.Month) bool {
-	number, _ := strconv.Atoi(strings.Replace(string(month), "-", "", 1)) // YYYYMM
-	return slices.ContainsFunc(o.Journal.Events, func(e ledger.Event) bool {
-		return e.Meaning == ledger.Reported && int(e.Date/100) == number
-	})
+	inMonth := func(date ledger.Date) bool { return ledger.Outcome{Date: date}.Month() == string(month) }
+	return slices.ContainsFunc(o.Reported, func(r *Reported) bool { return slices.ContainsFunc(r.Dates, inMonth) })
+}
+
+// HasUnknownWords reports whether the lines with unknown words outnumber those with reports.
+func (o *Snapshot) HasUnknownWords() bool {
+	reports := 0
+	for _, e := range o.Journal.Events {
+		if e.Meaning == ledger.Reported {
+			reports++
+		}
+	}
+	return o.State.Unknown > reports
 }
 
 // minFall is the smallest drop in the number of reported accounts that raises an alarm. The drop

@@ -96,6 +96,7 @@ func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) 
 // because the caller then rereads the history.
 func (h History) RecordNext(own Run) error {
 	s := own
+	s.Tied = true
 	if h.Recorded < len(h.Runs) {
 		s = h.Runs[h.Recorded]
 	}
