@@ -21,7 +21,7 @@ type Case struct {
 	Reference string  // identifier such as KXQTM-RBDFH, derived from the alerts, month and data
 	Alerts    []Entry // open alerts, then open ones that start at 1, then the rest; each by rank
 	// Counterparties lists the main payers and payees, then any others that are alerts, are
-	// reported, start at 1 or are worth an inquiry.
+	// reported, start at 1 or are worth an inquiry, and then any others that the page draws.
 	Counterparties []Contact
 	Money          cases.Case     // the case's payment flows; do not use Money.Alerts to index Alerts
 	Fact           string         // the reason for the first alert, such as "withdrew 9,000 in cash"
@@ -223,6 +223,7 @@ func (w *casework) describe(r *Report) {
 		c.Reason = w.caseReason(c)
 		c.Ask = r.inquiries(c.Counterparties)
 		c.boxes = c.chooseBoxes(all, w.grounds[c.Alerts[0].ID].others)
+		c.Counterparties = append(c.Counterparties, exceptContacts(c.boxes, c.Counterparties)...)
 	})
 	for _, c := range w.cases {
 		for _, p := range c.Counterparties {
@@ -268,6 +269,13 @@ func contacts(c *cases.Case) (list []Contact, numMain int) {
 		}
 	}
 	return list, numMain
+}
+
+// exceptContacts returns the contacts in list that are not in others.
+func exceptContacts(list, others []Contact) []Contact {
+	return without(list, func(p Contact) bool {
+		return slices.ContainsFunc(others, func(other Contact) bool { return other.Endpoint == p.Endpoint })
+	})
 }
 
 // inquiries groups the contacts marked Ask by bank.

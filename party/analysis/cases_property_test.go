@@ -33,6 +33,7 @@ func TestCasesMatchPayments(t *testing.T) {
 			f.checkMoney(t)
 			f.checkGrouping(t)
 			f.checkLinks(t)
+			f.checkCounterparties(t)
 			if c.Open() > 0 {
 				open++
 				in += f.in.sum()
@@ -78,6 +79,21 @@ func (x trial) newCaseFile(t *testing.T, out published, c analysis.Case) caseFil
 		in:     x.payments.where(func(p booking) bool { return !alerts[p.from] && alerts[p.to] }),
 		within: x.payments.where(func(p booking) bool { return alerts[p.from] && alerts[p.to] }),
 		out:    x.payments.where(func(p booking) bool { return alerts[p.from] && !alerts[p.to] })}
+}
+
+// checkCounterparties checks that cases.csv, from which requests are made, has the page's
+// counterparties.
+func (f caseFile) checkCounterparties(t *testing.T) {
+	t.Helper()
+	for _, row := range f.node.find("tr") {
+		if !strings.HasPrefix(row.id, f.Reference+"-contact-") {
+			continue
+		}
+		names := row.find("bdi")
+		if e := (ledger.Endpoint{Bank: names[1].text(), ID: names[0].text()}); f.members[e] == nil {
+			t.Errorf("%s: only the page has %v", f.name, e)
+		}
+	}
 }
 
 func (f caseFile) checkHeading(t *testing.T) {

@@ -128,9 +128,7 @@ func (r renderer) view(c *Case, divisor int) caseView {
 func (c *caseView) listContacts(limit int) {
 	c.drawn = min(len(c.boxes), limit)
 	drawn := slices.Clone(c.boxes[:c.drawn])
-	rest := without(c.Counterparties, func(p Contact) bool {
-		return slices.ContainsFunc(drawn, func(d Contact) bool { return d.Endpoint == p.Endpoint })
-	})
+	rest := exceptContacts(c.Counterparties, drawn)
 	byOrder := func(a, b Contact) int {
 		return cmp.Or(c.order(a)-c.order(b), cmp.Compare(b.Flow().Amount, a.Flow().Amount))
 	}
