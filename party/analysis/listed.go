@@ -28,8 +28,9 @@ type listing struct {
 	// number of clearances at that time. Otherwise it is 0.
 	Listed map[string]int `json:"listed,omitzero"`
 
-	// Before has all outcomes that a Listed account had when it was first listed. Release 0.10.0
-	// omitted it, so it may lack an account outside the frozen alerts.
+	// Before has all outcomes that a Listed account had when it was first listed as open, or else
+	// when it was first listed. Release 0.10.0 omitted it, so accounts outside the frozen alerts may
+	// be missing.
 	Before map[string][]ledger.Outcome `json:"before,omitempty"`
 }
 
@@ -114,7 +115,8 @@ func (r *Report) listAlerts(l listing) listing {
 	l = l.with(listing{}, r.spelling)
 	for _, e := range r.work().Alerts {
 		outcomes := r.labels.History[ledger.NormalizeID(e.ID)]
-		if !l.hasBefore(e.ID) && (!l.lists(e.ID) || e.Status.Open()) {
+		wasOpen := l.hasBefore(e.ID) && !isReported(l.Before[e.ID])
+		if !l.lists(e.ID) || (e.Status.Open() && !wasOpen) {
 			l.Before[e.ID] = outcomes
 		}
 		if !l.lists(e.ID) && e.Status.Open() { // a decision must not become known, or it would no longer count

@@ -90,7 +90,7 @@ func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	for month, l := range all.byMonth {
 		if l.hasBefore(id) {
 			isNew[month] = addedSince(l.Before[id], outcomes)
-			isOpen[month] = !wasReported(outcomes, isNew[month])
+			isOpen[month] = !isReported(l.Before[id])
 		}
 	}
 	for _, i := range order {
@@ -130,12 +130,11 @@ func addedSince(earlier, outcomes []ledger.Outcome) []bool {
 	return added
 }
 
-// wasReported reports whether an account's status was "reported" before the outcomes marked in isNew
-// were added.
-func wasReported(outcomes []ledger.Outcome, isNew []bool) bool {
+// isReported reports whether outcomes give an account the status "reported".
+func isReported(outcomes []ledger.Outcome) bool {
 	var last ledger.Outcome
-	for i, o := range outcomes {
-		if !isNew[i] && (o.Month() > last.Month() || (o.Month() == last.Month() && o.Reported)) {
+	for _, o := range outcomes {
+		if o.Month() > last.Month() || (o.Month() == last.Month() && o.Reported) {
 			last = o
 		}
 	}

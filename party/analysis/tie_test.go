@@ -80,6 +80,19 @@ func TestOutcomeBelongsToItsAlert(t *testing.T) {
 	}
 }
 
+// An alert that was listed as reported takes a decision only once a report has shown it as open.
+func TestCorrectedLineKeepsItsAlert(t *testing.T) {
+	for steps, want := range map[string]string{"a,SAR,2026-05-02": "03", "04 a,SAR,2026-05-02": "04"} {
+		p := newMonthlyBank(t)
+		p.play("03 a,SAR,2026-05-20 04")
+		p.labels = ""
+		p.play(steps)
+		if got := p.alertsOf(false); got != want {
+			t.Errorf("%s: got %q, want %q", steps, got, want)
+		}
+	}
+}
+
 func TestRowsOfAnExportAreTiedInOrderOfDate(t *testing.T) {
 	for _, rows := range []string{"a,SAR,2026-04-20 a,cleared,2026-08-01", "a,cleared,2026-08-01 a,SAR,2026-04-20"} {
 		p := newMonthlyBank(t)
