@@ -53,6 +53,7 @@ func NewReport(result *Result, o Options) *Report {
 	r := &Report{Result: *result, history: o.History, labels: o.Labels, limits: o.Limits,
 		reportFolder: o.Folder, config: o.Config, warn: o.Warn}
 	r.limits.Capacity = cmp.Or(o.Limits.Capacity, result.capacity)
+	r.labels.Outcomes = r.tiedStatuses()
 	if o.Freeze && !r.history.own.written {
 		r.history.own = r.freeze(o.Monthly, o.LastReport)
 	}

@@ -108,6 +108,21 @@ func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	return tied
 }
 
+// tiedStatuses returns r.labels.Outcomes, in which each alert of the month that has an outcome of its
+// own shows that one. A report takes precedence over a clearance.
+func (r *Report) tiedStatuses() map[string]string {
+	statuses := maps.Clone(r.labels.Outcomes)
+	for id := range r.history.listings.byMonth[r.month()].Before {
+		own := without(r.history.listings.Tie(r.labels, id), func(o TiedOutcome) bool { return o.Alert != r.month() })
+		if len(own) > len(clearances(own)) {
+			statuses[r.spelling(id)] = ledger.Reported
+		} else if len(own) > 0 {
+			statuses[r.spelling(id)] = ledger.Cleared
+		}
+	}
+	return statuses
+}
+
 // mayHaveListed reports whether the month of o's date may have listed account id before o was added,
 // although its listing does not show that.
 func (all Listings) mayHaveListed(id string, o ledger.Outcome) bool {

@@ -135,6 +135,24 @@ func TestReportOfEarlierAlertIsMarked(t *testing.T) {
 	}
 }
 
+// An alert shows its own outcome, whatever the dates of the decisions on the account's other alerts.
+func TestAlertShowsItsOwnOutcome(t *testing.T) {
+	for steps, want := range map[string]string{
+		"03 a,SAR,2026-08-01 04 a,cleared,2026-04-05": "reported cleared",
+		"03 a,SAR,2026-04-20 04 a,cleared,2026-04-05": "reported cleared",
+		"03 a,cleared,2026-08-01 04 a,SAR,2026-07-01": "cleared reported",
+		"03 04 a,cleared,2026-09-01 a,SAR,2026-08-01": "reported cleared",
+		"03 04 a,SAR,2026-04-02 a,cleared,2026-04-05": "reported reported",
+	} {
+		p := newMonthlyBank(t)
+		p.play(steps)
+		status := func(month string) Status { return p.report("run-2026-"+month, "abxy").work().entries["a"].Status }
+		if got := fmt.Sprint(status("03"), " ", status("04")); got != want {
+			t.Errorf("%s: got %s, want %s", steps, got, want)
+		}
+	}
+}
+
 func TestListedAlertsSurviveLostResults(t *testing.T) {
 	long.Gate(t)
 	for name, lose := range map[string]func(dir string) error{
@@ -200,8 +218,8 @@ func TestTiesAreStable(t *testing.T) {
 		var steps, before string
 		for n := range 10 {
 			step := fmt.Sprintf("%02d", 1+random.IntN(5))
-			if random.IntN(2) == 0 { // decisions bear ever later dates
-				step = fmt.Sprintf("a,%s,2026-%02d-%02d", []string{"SAR", "cleared"}[n%2], n+1, 1+random.IntN(28))
+			if random.IntN(2) == 0 { // each line has a day of its own, so that none withdraws another
+				step = fmt.Sprintf("a,%s,2026-%02d-%02d", []string{"SAR", "cleared"}[n%2], 1+random.IntN(9), n+1)
 			}
 			steps += " " + step
 			p.play(step)
