@@ -108,8 +108,8 @@ func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	return tied
 }
 
-// tiedStatuses returns r.labels.Outcomes, in which each alert of the month that has an outcome of its
-// own shows that one. A report takes precedence over a clearance.
+// tiedStatuses returns r.labels.Outcomes, in which each alert of the month that has an outcome of
+// its own shows that one. A report takes precedence over a clearance.
 func (r *Report) tiedStatuses() map[string]string {
 	statuses := maps.Clone(r.labels.Outcomes)
 	for id := range r.history.listings.byMonth[r.month()].Before {
