@@ -187,6 +187,8 @@ func Pending(v *config.Invitation, now time.Time, existed func(string) bool, beg
 		switch {
 		case f.months[log.Name] != nil:
 			passed = passed || !log.Replaced
+		case log.State == Skipped && log.Open != nil && !existed(log.Name) && isPrepended(v, log.Open[0]):
+			pending = slices.Insert(pending, 0, log.Name) // it is only created by name
 		case !wasDeferred[log.Name]:
 		case existed(log.Name):
 			passed = passed || !log.deferred // a deferred log was created by name
@@ -195,6 +197,12 @@ func Pending(v *config.Invitation, now time.Time, existed func(string) bool, beg
 		}
 	}
 	return pending
+}
+
+// isPrepended reports whether month precedes the months of the first edition.
+func isPrepended(v *config.Invitation, month string) bool {
+	terms, err := v.AsOf(1).Terms(month)
+	return err == nil && terms.Consortium == nil
 }
 
 // runnable returns the terms of the months on log whose deadlines have not passed. It considers the

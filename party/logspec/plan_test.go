@@ -207,3 +207,15 @@ func TestOneBankCannotFinishAMonth(t *testing.T) {
 		t.Errorf("progress %d", got)
 	}
 }
+
+// The backlog skips months that were added before one that has run.
+func TestPendingMonthsBeforeTheFirstEdition(t *testing.T) {
+	v := amended(t, testbed.NewSessions(t).Invite(""), config.Amendment{From: "2020-01", Log: "L-MONTH"})
+	v = amended(t, v, config.Amendment{From: "2019-11"})
+	now := time.Date(2020, 4, 15, 0, 0, 0, 0, time.UTC)
+	existed := func(log string) bool { return log >= "L-2020-02" || log == "L-2019-11" }
+	got := Pending(v, now, existed, map[string]time.Time{"L-2020-02": now})
+	if want := []string{"L-2019-12"}; !slices.Equal(got, want) { // the log of 2020-01 is lost
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
