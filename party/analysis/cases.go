@@ -21,7 +21,8 @@ type Case struct {
 	Reference string  // identifier such as KXQTM-RBDFH, derived from the alerts, month and data
 	Alerts    []Entry // open alerts, then open ones that start at 1, then the rest; each by rank
 	// Counterparties lists the main payers and payees, then any others that are alerts, are
-	// reported, start at 1 or are worth an inquiry, and then any others that the page draws.
+	// reported, start at 1, are worth an inquiry or are in the route, and then any others that the
+	// page draws.
 	Counterparties []Contact
 	Money          cases.Case     // the case's payment flows; do not use Money.Alerts to index Alerts
 	Fact           string         // the reason for the first alert, such as "withdrew 9,000 in cash"
@@ -206,6 +207,7 @@ func (w *casework) describe(r *Report) {
 		}
 		all, numMain := contacts(&c.Money)
 		payer, payee := r.mainParties(c, all)
+		named := c.namedInRoute()
 		for j := range all {
 			p := &all[j]
 			p.Own = w.own(r, p.Endpoint)
@@ -215,7 +217,7 @@ func (w *casework) describe(r *Report) {
 			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].maxAmount {
 				p.Ask, p.AskRank = true, place
 			}
-			if j < numMain || p.Own.isFlagged() || p.Ask {
+			if j < numMain || p.Own.isFlagged() || p.Ask || named[p.Endpoint] {
 				c.Counterparties = append(c.Counterparties, *p)
 			}
 		}

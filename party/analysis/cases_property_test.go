@@ -94,6 +94,12 @@ func (f caseFile) checkCounterparties(t *testing.T) {
 			t.Errorf("%s: only the page has %v", f.name, e)
 		}
 	}
+	from, _, to := f.Route()
+	for _, m := range regexp.MustCompile(`(\w+) at ([a-z]+)`).FindAllStringSubmatch(from+"; "+to, -1) {
+		if e := (ledger.Endpoint{Bank: m[2], ID: m[1]}); e.ID != "accounts" && f.members[e] == nil {
+			t.Errorf("%s: only the route has %v", f.name, e)
+		}
+	}
 }
 
 func (f caseFile) checkHeading(t *testing.T) {

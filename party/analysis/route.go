@@ -35,12 +35,7 @@ func describeSide(all []cases.Party, total float64, cashName string, cash float6
 	}
 	add(cashName, cash)
 	add("unnamed accounts", total-cash-amountOf(all))
-	main := slices.DeleteFunc(slices.Clone(all), func(p cases.Party) bool {
-		return p.Routine || p.Flow.Amount < significant*total
-	})
-	if amountOf(main) < total/2 {
-		main = all
-	}
+	main := mainOfSide(all, total)
 	add(describeParties(main), amountOf(main))
 	add(human.LargeCount(len(all)-len(main), "other"), amountOf(all)-amountOf(main))
 	if names == nil {
@@ -50,6 +45,28 @@ func describeSide(all []cases.Party, total float64, cashName string, cash float6
 		names[i] += " (" + shares[i] + ")"
 	}
 	return human.List(names)
+}
+
+// mainOfSide returns the counterparties that describeSide puts before the rest.
+func mainOfSide(all []cases.Party, total float64) []cases.Party {
+	main := without(all, func(p cases.Party) bool { return p.Routine || p.Flow.Amount < significant*total })
+	if amountOf(main) < total/2 {
+		return all
+	}
+	return main
+}
+
+// namedInRoute returns the counterparties whose ids appear in [Case.Route].
+func (c *Case) namedInRoute() endpoints {
+	m, named := &c.Money, make(endpoints)
+	payers := mainOfSide(slices.Concat(m.Payers, m.MinorPayers), m.In.Amount)
+	payees := mainOfSide(slices.Concat(m.Payees, m.MinorPayees), m.Out.Amount)
+	for _, side := range [][]cases.Party{payers, payees} {
+		if len(side) == 1 {
+			named[side[0].Endpoint] = true
+		}
+	}
+	return named
 }
 
 func amountOf(parties []cases.Party) (sum float64) {
