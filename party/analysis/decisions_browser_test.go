@@ -308,6 +308,12 @@ func TestDecisionsOnRebuiltPageInBrowser(t *testing.T) {
 			copyCommand()
 			d.expectUnloadWarning("false")
 		},
+		"copying a part of the lines restores the prompt": func(d desk) {
+			d.decide(reported1)
+			d.copyLines()
+			d.Values("#lines", `(e.setSelectionRange(1, 3), e.dispatchEvent(new Event("copy", {bubbles: true})))`)
+			d.expectUnloadWarning("true")
+		},
 		"the keyboard copies from beside a decision": func(d desk) {
 			d.keyboard = true
 			d.press(button(cleared1))

@@ -213,7 +213,7 @@ onClick("#discard", () => {
 });
 // Copying other text, such as the bar's command, overwrites the lines, which may not be pasted yet.
 document.addEventListener("copy", (event) => {
-  if (event.target === lines) return;
+  if (event.target === lines && lines.selectionEnd - lines.selectionStart === lines.value.length) return;
   for (const d of pending().filter((d) => d.place === "clipboard")) update(d, { place: "" });
   showDecisions();
 });
