@@ -156,7 +156,11 @@ func nearestOutcome(outcomes []TiedOutcome, month string) verdict {
 			continue
 		}
 		v = verdict{outcome: outcomeCleared, distance: distance}
-		if o.Reported {
+		// A report that belongs to no alert overrules a clearance that is dated in the same month.
+		overrules := func(other TiedOutcome) bool {
+			return other.Reported && other.Alert == "" && other.Month() == o.Month()
+		}
+		if o.Reported || (o.Alert != "" && slices.ContainsFunc(outcomes, overrules)) {
 			v.outcome = outcomeReported
 		}
 	}

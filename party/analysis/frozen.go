@@ -69,7 +69,7 @@ func (r *Report) freeze(monthly bool, lastReport string) storedRun {
 	reports := without(r.history.earlier, func(s storedRun) bool { return s.month() != r.month() || !s.written })
 	isLast := func(s storedRun) bool { return filepath.Base(s.run.Dir) == lastReport }
 	if lastReport != "" && !slices.ContainsFunc(reports, isLast) {
-		reports = append(reports, storedRun{}) // a removed report, whose alerts are unknown
+		reports = append(reports, storedRun{run: store.Run{Dir: lastReport}}) // it has been removed
 	}
 	earlier := mergeListings(reports, r.history.spare, r.spelling)
 	complete := earlier.Listed != nil
@@ -164,7 +164,7 @@ func (r *Report) outcomes(id string) []TiedOutcome { return r.outcomesFor(r.hist
 // without a record of its alerts goes by their dates.
 func (r *Report) outcomesFor(l listing, id string) []TiedOutcome {
 	if l.Listed == nil {
-		return Listings{}.Tie(r.labels, id)
+		return untied(r.labels.History[ledger.NormalizeID(id)])
 	}
 	return r.history.listings.Tie(r.labels, id)
 }

@@ -63,7 +63,7 @@ func (r *Result) ReadHistory(dir string, previous *Previous) History {
 		h.spare = readSpare(r.Folder)
 		data[month] = r.Folder
 	}
-	if h.own.written && (h.own.Listed != nil || h.own.state != stateRecorded) { // skip a run outside "riskprop monthly"
+	if h.own.written && (h.own.Listed != nil || h.spare.covers(dir)) {
 		h.own.listing = h.own.with(h.spare, r.spelling)
 	}
 	chain := []string{dir}

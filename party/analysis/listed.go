@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"path/filepath"
-	"reflect"
 	"slices"
 
 	"riskprop/bus/disk"
@@ -28,10 +27,12 @@ type listing struct {
 	// number of clearances at that time. Otherwise it is 0.
 	Listed map[string]int `json:"listed,omitzero"`
 
-	// Before has all outcomes that a Listed account had when it was first listed as open, or else
-	// when it was first listed. Release 0.10.0 omitted it, so accounts outside the frozen alerts may
-	// be missing.
+	// Before has all outcomes that a Listed account had when it was first listed. Release 0.10.0
+	// omitted it, so accounts outside the frozen alerts are missing until a report shows them open.
 	Before map[string][]ledger.Outcome `json:"before,omitempty"`
+
+	// Reports has the folder names of the reports whose alerts a spare includes.
+	Reports []string `json:"reports,omitempty"`
 }
 
 func newListing() listing {
@@ -53,7 +54,7 @@ func readSpare(dir string) listing {
 func mergeListings(reports []storedRun, spare listing, spell func(string) string) listing {
 	merged := newListing()
 	for _, s := range reports {
-		if s.Listed == nil && spare.Listed == nil {
+		if s.Listed == nil && !spare.covers(s.run.Dir) {
 			return listing{}
 		}
 		merged.add(s.listing, spell)
@@ -94,6 +95,9 @@ func (l listing) lists(id string) bool {
 	return found
 }
 
+// covers reports whether l is a spare for the report in the folder dir.
+func (l listing) covers(dir string) bool { return slices.Contains(l.Reports, filepath.Base(dir)) }
+
 func (l listing) hasBefore(id string) bool {
 	_, found := l.Before[id]
 	return found
@@ -115,8 +119,7 @@ func (r *Report) listAlerts(l listing) listing {
 	l = l.with(listing{}, r.spelling)
 	for _, e := range r.work().Alerts {
 		outcomes := r.labels.History[ledger.NormalizeID(e.ID)]
-		wasOpen := l.hasBefore(e.ID) && !isReported(l.Before[e.ID])
-		if !l.lists(e.ID) || (e.Status.Open() && !wasOpen) {
+		if !l.lists(e.ID) || (e.Status.Open() && !l.hasBefore(e.ID)) {
 			l.Before[e.ID] = outcomes
 		}
 		if !l.lists(e.ID) && e.Status.Open() { // a decision must not become known, or it would no longer count
@@ -148,19 +151,22 @@ func (r *Report) RecordAlerts() (*Report, error) {
 	f, _ := readFrozen(r.Run.storedIn(r.RunFolder)) // another report may have extended either record meanwhile
 	spare := readSpare(r.Folder)
 	all := r.listAlerts(f.with(spare, r.spelling).with(r.history.own.listing, r.spelling))
-	write := func(dir, name string, f frozen) error {
-		if maps.Equal(f.Listed, all.Listed) && reflect.DeepEqual(f.Before, all.Before) {
-			return nil
-		}
-		f.listing = all
-		return store.Write(filepath.Join(dir, name), marshal(f))
-	}
+	isCurrent := func(l listing) bool { return maps.Equal(l.Listed, all.Listed) && len(l.Before) == len(all.Before) }
 	var err error
-	if r.Folder != "" {
-		err = write(r.Folder, store.ListedFile, frozen{Version: 1, Month: r.month(), listing: spare})
+	if dir := r.history.own.run.Dir; r.Folder != "" && !(isCurrent(spare) && spare.covers(dir)) {
+		next := frozen{Version: 1, Month: r.month(), listing: all}
+		next.Reports = spare.Reports
+		if !spare.covers(dir) {
+			next.Reports = append(next.Reports, filepath.Base(dir))
+		}
+		err = store.Write(filepath.Join(r.Folder, store.ListedFile), marshal(next))
 	}
 	if f.Listed != nil { // then the spare is optional, since investigators may be unable to write to the data
-		err = write(r.RunFolder, r.Run.FileName(store.FrozenFile), f)
+		err = nil
+		if !isCurrent(f.listing) {
+			f.listing = all
+			err = store.Write(filepath.Join(r.RunFolder, r.Run.FileName(store.FrozenFile)), marshal(f))
+		}
 	}
 	if err != nil {
 		return r, err

@@ -66,6 +66,13 @@ type TiedOutcome struct {
 	Alert string // month of the alert, or "" if the outcome belongs to none
 }
 
+func untied(outcomes []ledger.Outcome) (list []TiedOutcome) {
+	for _, o := range outcomes {
+		list = append(list, TiedOutcome{Outcome: o})
+	}
+	return list
+}
+
 // AlertMonth returns the month for which o counts: that of its alert, or else that of its date.
 func (o TiedOutcome) AlertMonth() string { return cmp.Or(o.Alert, o.Month()) }
 
@@ -73,14 +80,14 @@ func (o TiedOutcome) AlertMonth() string { return cmp.Or(o.Alert, o.Month()) }
 //
 // An outcome that is dated in a month which had already listed the account belongs to that month's
 // alert. Any other belongs to the latest alert before its month that was listed and still open when
-// the outcome was added. Thus the date may be that of the decision.
+// the outcome was added. Thus the date may be that of the decision. A report also belongs to an alert
+// that a clearance with the same date has closed.
 func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	id = ledger.NormalizeID(id)
 	outcomes := labels.History[id]
-	var tied []TiedOutcome
+	tied := untied(outcomes)
 	var order []int // indices of outcomes, in the order in which they were added
-	for i, o := range outcomes {
-		tied = append(tied, TiedOutcome{Outcome: o})
+	for i := range outcomes {
 		order = append(order, i)
 	}
 	if labels.Layout.Export { // its rows have no order, but an alert precedes the decisions on it
@@ -90,13 +97,15 @@ func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	for month, l := range all.byMonth {
 		if l.hasBefore(id) {
 			isNew[month] = addedSince(l.Before[id], outcomes)
-			isOpen[month] = !isReported(l.Before[id])
+			isOpen[month] = !isReported(untied(l.Before[id]))
 		}
 	}
 	for _, i := range order {
 		o := &tied[i]
 		closes := func(month string) bool {
-			return isOpen[month] && isNew[month][i] && (o.Date == 0 || month < o.Month())
+			clearance := TiedOutcome{Outcome: ledger.Outcome{Date: o.Date}, Alert: month}
+			revises := o.Reported && slices.Contains(tied, clearance)
+			return (isOpen[month] || revises) && isNew[month][i] && (o.Date == 0 || month < o.Month())
 		}
 		if added := isNew[o.Month()]; added != nil && added[i] {
 			o.Alert = o.Month()
@@ -108,15 +117,18 @@ func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	return tied
 }
 
-// tiedStatuses returns r.labels.Outcomes, in which each alert of the month that has an outcome of
-// its own shows that one. A report takes precedence over a clearance.
+// tiedStatuses returns r.labels.Outcomes, in which each alert that has an outcome of its own has the
+// status that it would have if all outcomes were dated in the months of their alerts.
 func (r *Report) tiedStatuses() map[string]string {
 	statuses := maps.Clone(r.labels.Outcomes)
 	for id := range r.history.listings.byMonth[r.month()].Before {
-		own := without(r.history.listings.Tie(r.labels, id), func(o TiedOutcome) bool { return o.Alert != r.month() })
-		if len(own) > len(clearances(own)) {
+		all := r.history.listings.Tie(r.labels, id)
+		own := without(all, func(o TiedOutcome) bool { return o.Alert != r.month() })
+		switch {
+		case len(own) == 0:
+		case len(own) > len(clearances(own)), isReported(all):
 			statuses[r.spelling(id)] = ledger.Reported
-		} else if len(own) > 0 {
+		default:
 			statuses[r.spelling(id)] = ledger.Cleared
 		}
 	}
@@ -146,10 +158,10 @@ func addedSince(earlier, outcomes []ledger.Outcome) []bool {
 }
 
 // isReported reports whether outcomes give an account the status "reported".
-func isReported(outcomes []ledger.Outcome) bool {
-	var last ledger.Outcome
+func isReported(outcomes []TiedOutcome) bool {
+	var last TiedOutcome
 	for _, o := range outcomes {
-		if o.Month() > last.Month() || (o.Month() == last.Month() && o.Reported) {
+		if o.AlertMonth() > last.AlertMonth() || (o.AlertMonth() == last.AlertMonth() && o.Reported) {
 			last = o
 		}
 	}

@@ -68,6 +68,10 @@ func TestOutcomeBelongsToItsAlert(t *testing.T) {
 		{"a second report in the month of the first one's date", "03 a,SAR,2026-04-20 04 a,SAR,2026-04-02", "03 04"},
 		{"withdrawn on its date", "03 a,SAR,2026-04-20 a,cleared,2026-04-20", "03"},
 		{"not withdrawn by its alert's month", "03 a,SAR,2026-04-20 a,cleared,2026-03", "03 03"},
+		{"reconsidered on the same day", "03 a,cleared,2026-04-20 a,SAR,2026-04-20", "03 03"},
+		{"reconsidered, with two alerts", "02 03 a,cleared,2026-04-20 a,SAR,2026-04-20", "03 03"},
+		{"the next alert on the same day", "03 a,cleared,2026-08-01 04 a,SAR,2026-08-01", "03 04"},
+		{"reported after the clearance", "03 a,cleared,2026-04-05 a,SAR,2026-04-20", "03 -"},
 		{"an unreadable date", "03 a,SAR,soon", "-"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -80,15 +84,15 @@ func TestOutcomeBelongsToItsAlert(t *testing.T) {
 	}
 }
 
-// An alert that was listed as reported takes a decision only once a report has shown it as open.
+// An alert that was listed as reported takes no decision, even if its line was missing for a while.
 func TestCorrectedLineKeepsItsAlert(t *testing.T) {
-	for steps, want := range map[string]string{"a,SAR,2026-05-02": "03", "04 a,SAR,2026-05-02": "04"} {
+	for _, steps := range []string{"a,SAR,2026-05-02", "04 a,SAR,2026-05-20"} {
 		p := newMonthlyBank(t)
 		p.play("03 a,SAR,2026-05-20 04")
 		p.labels = ""
 		p.play(steps)
-		if got := p.alertsOf(false); got != want {
-			t.Errorf("%s: got %q, want %q", steps, got, want)
+		if got := p.alertsOf(false); got != "03" {
+			t.Errorf("%s: got %q", steps, got)
 		}
 	}
 }
@@ -106,11 +110,13 @@ func TestRowsOfAnExportAreTiedInOrderOfDate(t *testing.T) {
 func TestEarnedCountsOutcomeForItsAlert(t *testing.T) {
 	long.Gate(t)
 	for steps, want := range map[string][]string{
-		"03 07- a,SAR,2027-01-09 b,cleared,2027-01-09": {"110 000 000", "002 000 000", "112 000 000"},
-		"03 07 a,SAR,2027-01-09":                       {"101 000 000", "101 000 000", "101 000 000"},
-		"03 07 a,SAR,2026-07-09":                       {"002 000 000", "101 000 000", "101 000 000"},
-		"03 07 a,cleared,2026-03-09":                   {"011 000 000", "002 000 000", "011 000 000"},
-		"03 07 a,SAR,2026-09-01 a,cleared,2026-10-01":  {"011 000 000", "101 000 000", "101 000 000"},
+		"03 07- a,SAR,2027-01-09 b,cleared,2027-01-09":  {"110 000 000", "002 000 000", "112 000 000"},
+		"03 a,cleared,2026-04-05 a,SAR,2026-04-20 07- ": {"101 000 000", "002 000 000", "103 000 000"},
+		"03 a,cleared,2026-04-05 a,SAR,2026-05-20 07- ": {"011 000 000", "002 000 000", "013 000 000"},
+		"03 07 a,SAR,2027-01-09":                        {"101 000 000", "101 000 000", "101 000 000"},
+		"03 07 a,SAR,2026-07-09":                        {"002 000 000", "101 000 000", "101 000 000"},
+		"03 07 a,cleared,2026-03-09":                    {"011 000 000", "002 000 000", "011 000 000"},
+		"03 07 a,SAR,2026-09-01 a,cleared,2026-10-01":   {"011 000 000", "101 000 000", "101 000 000"},
 	} {
 		p := newMonthlyBank(t)
 		p.play(steps)
@@ -135,12 +141,14 @@ func TestReportOfEarlierAlertIsMarked(t *testing.T) {
 	}
 }
 
-// An alert shows its own outcome, whatever the dates of the decisions on the account's other alerts.
+// An alert has the status that it would have if each outcome were dated in its alert's month.
 func TestAlertShowsItsOwnOutcome(t *testing.T) {
 	for steps, want := range map[string]string{
 		"03 a,SAR,2026-08-01 04 a,cleared,2026-04-05": "reported cleared",
 		"03 a,SAR,2026-04-20 04 a,cleared,2026-04-05": "reported cleared",
-		"03 a,cleared,2026-08-01 04 a,SAR,2026-07-01": "cleared reported",
+		"03 a,cleared,2026-08-01 04 a,SAR,2026-07-01": "reported reported",
+		"03 04 a,cleared,2026-03 a,SAR,2026-04":       "reported reported",
+		"03 a,cleared,2026-04-05 a,SAR,2026-04-20 04": "reported reported",
 		"03 04 a,cleared,2026-09-01 a,SAR,2026-08-01": "reported cleared",
 		"03 04 a,SAR,2026-04-02 a,cleared,2026-04-05": "reported reported",
 	} {

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
 	"riskprop/party/ledger"
+	"riskprop/party/month/alarm"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
@@ -80,6 +81,10 @@ func (l *Local) Update(reason string, free func()) {
 	prepared, err := os.Stat(filepath.Join(data, store.AccountsFile))
 	// Do nothing unless the month has terms and its data are ready for a session.
 	if err != nil || record.Training == "" || l.terms.Consortium == nil {
+		return
+	}
+	// Outcomes that reappear after a report has listed their accounts would count as new decisions.
+	if record.AwaitsPerson() && record.Alarms.OfKind(alarm.Fall, alarm.Mangled, alarm.Words) != nil {
 		return
 	}
 	outcomes := l.writer.Labels.Read()

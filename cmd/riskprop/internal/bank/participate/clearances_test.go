@@ -16,6 +16,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/partytest/long"
+	"riskprop/party/store"
 )
 
 // casework follows the investigation of one of alice's months.
@@ -144,12 +145,15 @@ func TestClearanceClosesOnlyListedAlerts(t *testing.T) {
 			l.untilSession(month)
 			c.closeOpen(localCases(month))
 			l.remove(localFolder(month))
+			open := 2 // the spare shows that nobody has seen the accounts that move up
 			if record := "alice/data/" + month + "/alice/monthly.json"; release == "0.9.0" {
+				open = 0
+				l.remove("alice/data/" + month + "/alice/" + store.ListedFile)
 				newKeys := regexp.MustCompile(`,\s*"(screened|checks|reported)": [^,\n]*`)
 				l.write(record, newKeys.ReplaceAllString(l.read(record), ""))
 			}
 			l.runTogether(month, founders()...)
-			c.wantOpen(jointCases(month), 0)
+			c.wantOpen(jointCases(month), open)
 		})
 	}
 
@@ -164,7 +168,7 @@ func TestClearanceClosesOnlyListedAlerts(t *testing.T) {
 				l.remove("alice/" + folder + month)
 			}
 			l.runTogether(month, "alice")
-			c.wantOpen(jointCases(month), 0)
+			c.wantOpen(jointCases(month), []int{2, 0}[i]) // the data folder has the spare
 		})
 	}
 

@@ -45,6 +45,13 @@ func TestDecisionsCountForTheMonthOfTheirAlerts(t *testing.T) {
 		}
 	}
 
+	l.step("the words are defined as the alarm advises", func(t *testing.T, l *league) {
+		l.label(strings.ReplaceAll(lines, "reported", "SAR done"))
+		l.start("alice", second).ends(cli.StatusFailed, "alarm")
+		l.write("alice/labels.yaml", "version: 1\nreported: [SAR done]\n")
+		l.wantTrained(l.untilSession(second), map[string]int{first: 6})
+	})
+
 	l.step("a line for the alert's month withdraws nothing", func(t *testing.T, l *league) {
 		l.label(lines + strings.ReplaceAll(lines, "reported,2025-02-20", "cleared,2025-01"))
 		l.wantTrained(l.untilSession(second), map[string]int{first: 6})
