@@ -124,8 +124,10 @@ func (r *Report) tiedStatuses() map[string]string {
 	for id := range r.history.listings.byMonth[r.month()].Before {
 		all := r.history.listings.Tie(r.labels, id)
 		own := without(all, func(o TiedOutcome) bool { return o.Alert != r.month() })
+		isUndated := func(o TiedOutcome) bool { return o.Month() == "" }
 		switch {
 		case len(own) == 0:
+		case slices.ContainsFunc(all, isUndated): // the order of the lines decides, and not their dates
 		case len(own) > len(clearances(own)), isReported(all):
 			statuses[r.spelling(id)] = ledger.Reported
 		default:

@@ -145,6 +145,8 @@ func TestReportOfEarlierAlertIsMarked(t *testing.T) {
 func TestAlertShowsItsOwnOutcome(t *testing.T) {
 	for steps, want := range map[string]string{
 		"03 a,SAR,2026-08-01 04 a,cleared,2026-04-05": "reported cleared",
+		"03 04 a,cleared,2026-04-03 a,SAR":            "reported reported",
+		"03 04 a,SAR a,cleared,2026-04-03":            "cleared cleared",
 		"03 a,SAR,2026-04-20 04 a,cleared,2026-04-05": "reported cleared",
 		"03 a,cleared,2026-08-01 04 a,SAR,2026-07-01": "reported reported",
 		"03 04 a,cleared,2026-03 a,SAR,2026-04":       "reported reported",
