@@ -80,8 +80,8 @@ func (o TiedOutcome) AlertMonth() string { return cmp.Or(o.Alert, o.Month()) }
 //
 // An outcome that is dated in a month which had already listed the account belongs to that month's
 // alert. Any other belongs to the latest alert before its month that was listed and still open when
-// the outcome was added. Thus the date may be that of the decision. A report also belongs to an alert
-// that a clearance with the same date has closed.
+// the outcome was added. Thus the date may be that of the decision. A report also belongs to an
+// alert that a clearance with the same date has closed.
 func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	id = ledger.NormalizeID(id)
 	outcomes := labels.History[id]
