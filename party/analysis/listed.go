@@ -140,8 +140,8 @@ func (r *Report) withAlertsListed() *Report {
 	return &listed
 }
 
-// RecordAlerts adds r's alerts to the month's listing in the data folder, and in the run's folder if
-// that has one. It returns the report whose page relies on that record, or r on failure. Thus an
+// RecordAlerts adds r's alerts to the month's listing in the data folder, and in the run's folder
+// if that has one. It returns the report whose page relies on that record, or r on failure. Thus an
 // interruption cannot leave a page whose alerts the next one opens again.
 func (r *Report) RecordAlerts() (*Report, error) {
 	if r.history.own.Listed == nil {

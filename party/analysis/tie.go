@@ -117,8 +117,8 @@ func (all Listings) Tie(labels ledger.Labels, id string) []TiedOutcome {
 	return tied
 }
 
-// tiedStatuses returns r.labels.Outcomes, in which each alert that has an outcome of its own has the
-// status that it would have if all outcomes were dated in the months of their alerts.
+// tiedStatuses returns r.labels.Outcomes, in which each alert that has an outcome of its own has
+// the status that it would have if all outcomes were dated in the months of their alerts.
 func (r *Report) tiedStatuses() map[string]string {
 	statuses := maps.Clone(r.labels.Outcomes)
 	for id := range r.history.listings.byMonth[r.month()].Before {
@@ -137,8 +137,8 @@ func (r *Report) tiedStatuses() map[string]string {
 	return statuses
 }
 
-// mayHaveListed reports whether the month of o's date may have listed account id before o was added,
-// although its listing does not show that.
+// mayHaveListed reports whether the month of o's date may have listed account id before o was
+// added, although its listing does not show that.
 func (all Listings) mayHaveListed(id string, o ledger.Outcome) bool {
 	l, reported := all.byMonth[o.Month()]
 	return o.OnPage || (reported && l.Listed == nil) || (l.lists(id) && !l.hasBefore(id))

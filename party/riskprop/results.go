@@ -68,8 +68,8 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	return files, nil
 }
 
-// newReport returns the report on result, whose data are l. If the labels or the previous run cannot
-// be read, it returns the error along with a report that omits them.
+// newReport returns the report on result, whose data are l. If the labels or the previous run
+// cannot be read, it returns the error along with a report that omits them.
 func (r *run) newReport(result *analysis.Result, l *ledger.Ledger) (*analysis.Report, error) {
 	o := analysis.Options{Monthly: r.monthly, LastReport: r.lastReport, Warn: notify.Warn(r.Hooks)}
 	// The commands suggested in the report need the configuration's path, since the user may work

@@ -198,10 +198,10 @@ func (s *scorer) warnOfUnusedWords() {
 	}
 }
 
-// addLabels sets m's labels, with each report in the month of its alert, and assigns a month to each
-// undated report. Such a report keeps the month it was first assigned. Without an alert, it gets the
-// month of the latest run, or the current month if there was no run. A month that ended with only a
-// local report counts as having a run.
+// addLabels sets m's labels, with each report in the month of its alert, and assigns a month to
+// each undated report. Such a report keeps the month it was first assigned. Without an alert, it
+// gets the month of the latest run, or the current month if there was no run. A month that ended
+// with only a local report counts as having a run.
 func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
 	journal := s.training.outcomes.Journal
 	m.Labels = journal.Select(m.Ledger, func(id string, reports []ledger.Event, _ ledger.Event) bool {

@@ -92,7 +92,8 @@ func TestDamagedLabelsAndLostReports(t *testing.T) {
 		l.start("alice", "2025-02", "--json-logs").says("6 to 0").ends(cli.StatusOK, "done")
 		l.start("alice", "2025-03").ends(cli.StatusFailed, "alarm")
 		closed := strings.ReplaceAll(reportsOf(0, 5, "2025-02"), "reported", "cleared") // February's alerts
-		l.label(closed + reportsOf(0, 5, "2025-03"))                                    // a labels alarm does not exclude March from training
+		// A labels alarm does not exclude March from training.
+		l.label(closed + reportsOf(0, 5, "2025-03"))
 		l.export("2025-04", 28, "alice")
 		l.wantTrained(l.untilSession("2025-04"), map[string]int{"2025-03": 6})
 		l.label(six)
