@@ -94,7 +94,7 @@ func (r *Reader) Read(current step.Record) (in step.Inputs, err error) {
 			return in, err
 		}
 		text = append(text, r.training.outcomes.TrainingDigest...)
-		if r.training.outcomes.HasUnknownWords() { // defining the words must lift the alarm
+		if r.training.outcomes.UnknownWords { // defining the words must lift the alarm
 			text = append(text, "unknown words"...)
 		}
 		for _, file := range r.training.experience {

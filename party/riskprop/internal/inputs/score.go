@@ -44,7 +44,7 @@ func (s *scorer) alarms(sent bool) (list alarm.List) {
 	if fall := s.training.outcomes.Fall; fall != nil {
 		list = append(list, *fall)
 	}
-	if s.training.outcomes.HasUnknownWords() && !sent {
+	if s.training.outcomes.UnknownWords && !sent {
 		list = append(list, alarm.Alarm{Kind: alarm.Words})
 	}
 	return list

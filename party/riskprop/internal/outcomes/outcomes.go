@@ -37,6 +37,8 @@ type Snapshot struct {
 	State    State
 	Fall     *alarm.Alarm // alarm for a sharp fall in the number of reported accounts, or nil
 
+	UnknownWords bool // whether the lines with unknown words outnumber those with reports
+
 	Digest         string // hash of the label data shown in reports
 	TrainingDigest string // hash of the label data used for training
 
@@ -64,17 +66,6 @@ func (o *Snapshot) HasReportIn(month store.Month) bool {
 	return slices.ContainsFunc(o.Reported, func(r *Reported) bool { return slices.ContainsFunc(r.Dates, inMonth) })
 }
 
-// HasUnknownWords reports whether the lines with unknown words outnumber those with reports.
-func (o *Snapshot) HasUnknownWords() bool {
-	reports := 0
-	for _, e := range o.Journal.Events {
-		if e.Meaning == ledger.Reported {
-			reports++
-		}
-	}
-	return o.State.Unknown > reports
-}
-
 // minFall is the smallest drop in the number of reported accounts that raises an alarm. The drop
 // must also exceed a quarter of the highest earlier count, store.OutcomesHeader.Peak.
 const minFall = 3
@@ -97,6 +88,13 @@ func newSnapshot(j *ledger.Journal, kept []ledger.Event, peak int, forgotten con
 	for _, lines := range j.Unknown() {
 		o.State.Unknown += lines
 	}
+	reports := 0
+	for _, e := range j.Events {
+		if e.Meaning == ledger.Reported {
+			reports++
+		}
+	}
+	o.UnknownWords = o.State.Unknown > reports
 	o.summary, o.warnings = s.labels.Summary, s.labels.Warnings
 	o.Reported = s.reported
 	o.State.Reported = len(s.reported)
