@@ -76,8 +76,8 @@ func (rec recording) Choices(e Entry) map[string]string {
 		cleared = ledger.ClearedOnPage
 	}
 	// Do not offer a clearance without a day if it would withdraw one of the account's reports.
-	isWithdrawn := func(o TiedOutcome) bool { return o.Reported && (date == "" || date == o.Month()) }
-	if !slices.ContainsFunc(rec.report.outcomes(e.ID), isWithdrawn) {
+	isWithdrawn := func(o ledger.Outcome) bool { return o.Reported && (date == "" || date == o.Month()) }
+	if !slices.ContainsFunc(rec.report.writtenOutcomes(e.ID), isWithdrawn) {
 		lines[ledger.Cleared] = url.PathEscape(rec.Line(e.ID, cleared, date))
 	}
 	return lines
@@ -91,7 +91,7 @@ func (rec recording) date(id string) string {
 	if !rec.HasDates() {
 		return ""
 	}
-	b, outcomes := rec.report.book(), rec.report.labels.History[ledger.NormalizeID(id)]
+	b, outcomes := rec.report.book(), rec.report.writtenOutcomes(id)
 	rows := without(b.rowsOf(b.number(id)), func(row ledger.Payment) bool {
 		report := ledger.Outcome{Reported: true, Date: row.Date}
 		return row.Date == 0 || report.Month() != rec.Month || slices.Contains(outcomes, report)

@@ -79,7 +79,7 @@ func (r *Report) freeze(monthly bool, lastReport string) storedRun {
 		f.Joint, f.Local = r.openAlertIDs()
 	}
 	for _, id := range slices.Concat(f.Joint, f.Local) {
-		if outcomes := r.labels.History[ledger.NormalizeID(id)]; outcomes != nil {
+		if outcomes := r.writtenOutcomes(id); outcomes != nil {
 			f.Known[id] = outcomes
 		}
 	}
@@ -90,7 +90,7 @@ func (r *Report) freeze(monthly bool, lastReport string) storedRun {
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.labels.Outcomes {
 		_, own := r.ledger.Index(id) // do not retain former customers' ids in later months
-		outcomes := r.labels.History[ledger.NormalizeID(id)]
+		outcomes := r.writtenOutcomes(id)
 		if !own || outcome == "" || !slices.ContainsFunc(outcomes, undated) {
 			continue
 		}
@@ -157,21 +157,26 @@ func (f frozen) listedBy() map[string]rankings {
 // month returns the session's month, falling back to the payments' month, or "" if unknown.
 func (r *Result) month() string { return cmp.Or(r.Run.month(), r.ledger.Month()) }
 
-// outcomes returns an account's outcome history, even if the account no longer exists.
+// writtenOutcomes returns an account's outcome history, even if the account no longer exists.
+func (r *Report) writtenOutcomes(id string) []ledger.Outcome {
+	return r.labels.History[ledger.NormalizeID(id)]
+}
+
+// outcomes is like writtenOutcomes, but ties each outcome to its alert.
 func (r *Report) outcomes(id string) []TiedOutcome { return r.outcomesFor(r.history.own.listing, id) }
 
 // outcomesFor returns an account's outcomes as the month with the listing l reads them. A month
 // without a record of its alerts goes by their dates.
 func (r *Report) outcomesFor(l listing, id string) []TiedOutcome {
 	if l.Listed == nil {
-		return untied(r.labels.History[ledger.NormalizeID(id)])
+		return untied(r.writtenOutcomes(id))
 	}
 	return r.history.listings.Tie(r.labels, id)
 }
 
 // outcomesSince returns the account's outcomes that are not in l.Known.
 func (r *Report) outcomesSince(l listing, id string) (list []TiedOutcome) {
-	isNew := addedSince(l.Known[id], r.labels.History[ledger.NormalizeID(id)])
+	isNew := addedSince(l.Known[id], r.writtenOutcomes(id))
 	for i, o := range r.outcomesFor(l, id) {
 		if isNew[i] {
 			list = append(list, o)
@@ -184,7 +189,7 @@ func (r *Report) outcomesSince(l listing, id string) (list []TiedOutcome) {
 // so, it returns the outcome's date or "undated"; otherwise it returns "". See
 // [Entry.ClearedEarlier].
 func (r *Report) earlierOutcome(id string) string {
-	if r.outcomes(id) == nil || r.isDecided(id) {
+	if r.writtenOutcomes(id) == nil || r.isDecided(id) {
 		return ""
 	}
 	date := r.labels.Dates[id]

@@ -42,8 +42,11 @@ func newListing() listing {
 
 // readSpare returns the listing in the data folder dir. Its Listed is nil if none is readable.
 func readSpare(dir string) listing {
+	if dir == "" {
+		return listing{}
+	}
 	f, err := decodeFrozen(filepath.Join(dir, store.ListedFile))
-	if dir == "" || err != nil || f.Version != 1 {
+	if err != nil || f.Version != 1 {
 		return listing{}
 	}
 	return f.listing
@@ -118,7 +121,7 @@ func (r *Report) listAlerts(l listing) listing {
 	}
 	l = l.with(listing{}, r.spelling)
 	for _, e := range r.work().Alerts {
-		outcomes := r.labels.History[ledger.NormalizeID(e.ID)]
+		outcomes := r.writtenOutcomes(e.ID)
 		if !l.lists(e.ID) || (e.Status.Open() && !l.hasBefore(e.ID)) {
 			l.Before[e.ID] = outcomes
 		}
