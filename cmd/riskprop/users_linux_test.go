@@ -327,7 +327,8 @@ func TestDoctorsAdviceKeepsAccess(t *testing.T) {
 	healthy()
 
 	details, remedies := h.findings(0, "passphrase")
-	if advice := details + remedies[0]; strings.Contains(advice, "600") {
+	advice := strings.ReplaceAll(details+remedies[0], h.dir, "") // the folder's name has random digits
+	if strings.Contains(advice, "600") {
 		t.Errorf("root is advised: %s", advice)
 	}
 	h.advice(`(?m)^(ok +passphrase)`, h.run(0, h.advice(`, run (.*)`, remedies[0])).Stdout)

@@ -71,8 +71,8 @@ func TestEnvironment(t *testing.T) {
 				t.Errorf("login %q, %v; want %q", got, err, c.login)
 			}
 			warnings := strings.Join(c.party.IgnoredSettings(), "\n")
-			if (warnings == "") != (c.ignored == "") || !strings.Contains(warnings, c.ignored) ||
-				strings.Contains(warnings, "s3") {
+			leaks := strings.Contains(strings.ReplaceAll(warnings, os.Getenv("NATS_CONTEXT"), ""), "s3")
+			if (warnings == "") != (c.ignored == "") || !strings.Contains(warnings, c.ignored) || leaks {
 				t.Errorf("warnings %q, want %q", warnings, c.ignored)
 			}
 		})

@@ -174,7 +174,7 @@ func TestLoginInTheURL(t *testing.T) {
 	t.Setenv("NATS_URL", strings.Replace(address, "//", "//team:p%40ss-4711@", 1))
 	got := setUp(t, "trial")
 	text, _ := os.ReadFile("trial/alice/config.yaml")
-	if got.Status != cli.StatusOK || strings.Contains(got.Stdout+string(text), "4711") {
+	if got.Status != cli.StatusOK || strings.Contains(got.Stdout+string(text), "ss-4711") {
 		t.Fatalf("%+v\n%s", got, text)
 	}
 	clitest.MustRun(t, "party", "-c", "trial/alice", "--dry-run")
