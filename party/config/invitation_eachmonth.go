@@ -9,14 +9,14 @@ import (
 	"riskprop/party/dates"
 )
 
+// MonthsBack is how many months back "riskprop monthly" looks for unfinished months.
+const MonthsBack = 120
+
 // MONTH can appear anywhere in a session template, so old and new terms are compared month by
-// month, from monthsBack months ago to monthsAhead months ahead. monthsBack matches how far back
-// "riskprop monthly" looks. Outside this range, bisection finds the months in which the warnings
-// change. For example, a deadline relative to MONTH may become later than a fixed deadline.
-const (
-	monthsBack  = 120
-	monthsAhead = 36
-)
+// month, from MonthsBack months ago to monthsAhead months ahead. Outside this range, bisection
+// finds the months in which the warnings change. For example, a deadline relative to MONTH may
+// become later than a fixed deadline.
+const monthsAhead = 36
 
 // distantPast and distantFuture serve as the bounds of an open-ended range of months. They are
 // chosen so that substituting them for MONTH in a template still gives valid times.
@@ -67,7 +67,7 @@ func (c *comparison) bisect(a, b *monthComparison) []*monthComparison {
 	same := func(v, w TermWarning) bool {
 		return v == w || (v.Term == "leave_out" && w.Term == v.Term)
 	}
-	switch outside := until < now-monthsBack || from > now+monthsAhead; {
+	switch outside := until < now-MonthsBack || from > now+monthsAhead; {
 	case outside && slices.EqualFunc(a.warnings, b.warnings, same):
 		return nil
 	case until == from+1:

@@ -6,15 +6,13 @@ import (
 	"time"
 
 	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/month"
 	"riskprop/party/riskprop/internal/inputs"
 	"riskprop/party/riskprop/internal/sent"
 	"riskprop/party/store"
 	"riskprop/schema"
 )
-
-// maxOpenAge is how many months back openBefore looks for unfinished months.
-const maxOpenAge = 120
 
 // recoveryTime is how long after the deadline the bank keeps trying to resume a session. The other
 // banks may have finished it, leaving this bank's results on the log.
@@ -34,8 +32,8 @@ func (m *Month) openBefore(month store.Month, includeAwaited bool) (open []strin
 	// Deadlines can identify months that await an export only if the bank's membership is bounded,
 	// that is, has a first month. Without that bound, the invitation assigns deadlines even to
 	// months before the consortium existed.
-	bounded := includeAwaited && !m.isMemberIn(month.Add(-maxOpenAge))
-	for age, name := range slices.Backward(month.Earlier(maxOpenAge)) {
+	bounded := includeAwaited && !m.isMemberIn(month.Add(-config.MonthsBack))
+	for age, name := range slices.Backward(month.Earlier(config.MonthsBack)) {
 		if forgotten.Has(string(name)) {
 			started = started || store.Exists(m.files().SentFile(string(name), 1))
 			continue

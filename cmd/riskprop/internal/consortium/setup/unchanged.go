@@ -107,9 +107,8 @@ func (o InviteOptions) sayUnchanged(u *ui.UI, p *config.Party, after *config.Inv
 // adviseFrom says which --from applies a change to the past months that can still run under v. It
 // returns "" if there are none. Only the log shows which of them have run.
 func adviseFrom(p *config.Party, v *config.Invitation) string {
-	const lookBack = 120 // months, as far as "riskprop monthly" looks
 	last, oldest := dates.LastMonth(time.Now()), ""
-	for ago := range lookBack {
+	for ago := range config.MonthsBack {
 		t, err := v.Terms(dates.AddMonths(last, -ago))
 		if err != nil || t.Consortium == nil {
 			break
@@ -125,7 +124,7 @@ func adviseFrom(p *config.Party, v *config.Invitation) string {
 		return ""
 	case last:
 		return "--from " + last
-	case dates.AddMonths(last, 1-lookBack): // neither a first month nor a deadline limits the open months
+	case dates.AddMonths(last, 1-config.MonthsBack): // neither a first month nor a deadline limits the open months
 		return "the first month that has not run" + howToTell + ", such as --from " + last
 	}
 	return "--from " + oldest + ", the oldest month that may still be open, " +
