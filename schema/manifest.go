@@ -230,7 +230,7 @@ func (m KeygenManifest) Validate(members int) error {
 func (m PropagateManifest) Validate() error {
 	switch {
 	case m.Protocol() == 0:
-		return fmt.Errorf("unsupported version %d: expected %d to %d", m.Version, ManifestVersion, ManifestVersion4)
+		return fmt.Errorf("unsupported version %d: expected %d to %d", m.Version, ManifestVersion, ManifestVersion5)
 	case m.Periods < 1 || m.Periods > 10000:
 		return fmt.Errorf("periods must be between 1 and 10000, got %d", m.Periods)
 	case m.Iterations() < 1 || m.Iterations() > MaxIterations:

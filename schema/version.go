@@ -14,6 +14,8 @@ const (
 	Protocol6        = 6
 	ManifestVersion4 = 4 // valid only for propagation manifests
 	Protocol7        = 7
+	ManifestVersion5 = 5 // valid only for propagation manifests
+	Protocol8        = 8
 )
 
 // Features describes the behaviour that varies between protocol versions. Code should test for a
@@ -33,6 +35,8 @@ type Features struct {
 	ConfirmsMasks bool // an empty round after the masks exposes a split view before any decryption
 	CapsScores    bool // a member accepts no more scores from another than that member has announced accounts
 	LiteralKinds  bool // in a session template, MONTH is not a placeholder in the kinds under leave_out
+
+	Ranks bool // alerts are found by comparing secret values with each other, not with public thresholds
 }
 
 // VersionFeatures returns the features of a manifest version, or the zero value if the version is
@@ -50,6 +54,11 @@ func VersionFeatures(version uint8) Features {
 		return Features{Protocol: Protocol7, Extended: true, Reconciles: true, PlainInitial: true,
 			OwnKey: true, Hybrid: true, TypedHeads: true,
 			VerifiedKey: true, BoundParts: true, ConfirmsMasks: true, CapsScores: true, LiteralKinds: true}
+	case ManifestVersion5:
+		f := VersionFeatures(ManifestVersion4)
+		f.Protocol = Protocol8
+		f.Ranks = true
+		return f
 	}
 	return Features{}
 }
@@ -61,7 +70,7 @@ func ProtocolFeatures(protocol uint8) Features {
 }
 
 // Speaks reports whether this program implements the given protocol version.
-func Speaks(protocol int) bool { return Protocol <= protocol && protocol <= Protocol7 }
+func Speaks(protocol int) bool { return Protocol <= protocol && protocol <= Protocol8 }
 
 // Protocol returns the protocol of the session, or 0 if the version is invalid for key generation.
 func (m KeygenManifest) Protocol() uint8 {
@@ -93,7 +102,7 @@ type manifest5 struct {
 	OpenShare      uint32
 }
 
-// manifest6 is the wire format of a version 3 or 4 manifest (protocols 6 and 7).
+// manifest6 is the wire format of a manifest of versions 3 to 5 (protocols 6 to 8).
 type manifest6 struct {
 	Base       manifest5 // version 2 fields, with Key and KeySession left empty
 	KeyBits    uint32
