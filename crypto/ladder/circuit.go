@@ -9,9 +9,10 @@ type Circuit struct {
 	terms   [][]Vector // shares of the unprocessed bits, indexed by [bit][term]; the current bit is first
 	carries []Vector   // each adder's carry into the current bit
 
-	// masks and rungs hold one entry for each bit processed so far.
-	masks []Vector
-	rungs [][4]Vector // shares of the comparison results, one per Rung.Quarter; see [Circuit.Flags]
+	masks, sums []Vector // shares of the bits processed so far
+
+	hasRungs bool        // see [Circuit.WithRungs]
+	rungs    [][4]Vector // shares of the flags of each processed bit, by Rung.Quarter
 }
 
 // NewCircuit returns a circuit that adds two or more shared terms. terms[b][i] is the party's share
@@ -19,20 +20,6 @@ type Circuit struct {
 func NewCircuit(terms [][]Vector) Circuit {
 	none := zero(len(terms[0][0]), terms[0][0].Len())
 	return Circuit{terms: terms, carries: slices.Repeat([]Vector{none}, len(terms[0])-1)}
-}
-
-// needsQuarters reports whether the round for the given bit computes flags for the thresholds 1.25,
-// 1.5 and 1.75 times 2^bit (see [Circuit.Flags]). This takes three extra products. It is true for
-// bits with four rungs, and also for lowestBit-1, because the round for lowestBit reuses one of
-// those products.
-func needsQuarters(bit int) bool { return hasFourRungs(bit) || hasFourRungs(bit+1) }
-
-// Products returns the number of vector multiplications in the round for the given bit.
-func Products(terms, bit int) int {
-	if needsQuarters(bit) {
-		return terms + 2
-	}
-	return terms - 1
 }
 
 // add returns shares of the current bit of the mask and of the sum. It also returns the product
@@ -54,11 +41,7 @@ func (c Circuit) add() (mask, sum Vector, products []Vector) {
 // degree 2t, which the first 2t+1 parties reshare to reduce the degree.
 func (c Circuit) Multiply() Vector {
 	_, sum, products := c.add()
-	if bit := len(c.rungs); needsQuarters(bit) {
-		first, second := c.rungs[bit-1], c.rungs[bit-2]
-		products = append(products, sum.times(second[0]), sum.times(first[0]), sum.times(first[2]))
-	}
-	return Concat(products...)
+	return Concat(append(products, c.multiplyRungs(sum)...)...)
 }
 
 // Next returns the circuit advanced by one bit. products is the party's share of the products from
@@ -66,22 +49,20 @@ func (c Circuit) Multiply() Vector {
 func (c Circuit) Next(products Vector) Circuit {
 	mask, sum, _ := c.add()
 	product := func(i int) Vector { return Concat(products.Slice(i*sum.Len(), (i+1)*sum.Len())) }
-	next := Circuit{terms: slices.Clone(c.terms[1:]), masks: append(slices.Clip(c.masks), mask)}
+	next := Circuit{terms: slices.Clone(c.terms[1:]), hasRungs: c.hasRungs}
+	next.masks = append(slices.Clip(c.masks), mask)
+	next.sums = append(slices.Clip(c.sums), sum)
 	for i, carry := range c.carries {
 		next.carries = append(next.carries, carry.plus(product(i)))
 	}
-	quarters := [4]Vector{sum, sum, sum, sum} // bits with a single rung use only quarter 0
-	for quarter := 1; quarter < 4 && needsQuarters(len(c.rungs)); quarter++ {
-		quarters[quarter] = product(len(c.carries) + quarter - 1)
+	if c.hasRungs {
+		next.rungs = c.nextRungs(sum, product)
 	}
-	next.rungs = append(slices.Clip(c.rungs), quarters)
 	return next
 }
 
-// Flags returns the party's shares of one flag per number. A flag is 1 if every bit set in r's
-// threshold is also set in the number. For a number that is below all higher rungs, the flag is
-// therefore 1 exactly when the number is at least r's threshold.
-func (c Circuit) Flags(r Rung) Vector { return c.rungs[r.Bit][r.Quarter] }
+// Ranked returns the party's shares of the sum's bits from [LowestBit] up.
+func (c Circuit) Ranked() []Vector { return c.sums[LowestBit:] }
 
 // Mask returns the party's shares of the given bit of the mask. The mask is the sum of all terms
 // but the last, so opening it reveals the full sum to any party that knows the last term.

@@ -53,7 +53,7 @@ func runAdder(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random
 	}
 	circuits := make([]ladder.Circuit, s.Parties)
 	for party := range circuits {
-		circuits[party] = ladder.NewCircuit(terms[party])
+		circuits[party] = ladder.NewCircuit(terms[party]).WithRungs()
 	}
 	for bit := range bits {
 		received := make([][]ladder.Vector, s.Parties)
@@ -225,8 +225,8 @@ func TestSelectTakesTheLargest(t *testing.T) {
 	}
 }
 
-// Fits must accept exactly the numbers in the range implied by a chosen position's opened flags.
-func TestFitsMatchesRevealedRange(t *testing.T) {
+// Misfit must accept exactly the numbers in the range implied by a chosen position's opened flags.
+func TestMisfitMatchesRevealedRange(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		numbers, budget := drawNumbers(random, 200, 10+random.IntN(39)), random.IntN(220)
@@ -235,12 +235,15 @@ func TestFitsMatchesRevealedRange(t *testing.T) {
 		for !d.Done() {
 			d = d.Next(func(i int) bool { return numbers[d.Candidates[i]] >= d.Threshold() })
 		}
+		var released []uint64
 		for i, position := range d.Chosen {
 			r := known[position]
-			inside := d.Fits(i, numbers[position]) && d.Fits(i, r.Low) && d.Fits(i, r.High-1)
-			if !inside || d.Fits(i, r.Low-1) || d.Fits(i, r.High) {
+			fits := func(number uint64) bool { return d.Misfit(append(released[:i:i], number)) < 0 }
+			inside := fits(numbers[position]) && fits(r.Low) && fits(r.High-1)
+			if !inside || fits(r.Low-1) || fits(r.High) {
 				t.Fatalf("seed %d: %d in %v", seed, numbers[position], r)
 			}
+			released = append(released, numbers[position])
 		}
 	}
 }

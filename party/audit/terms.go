@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/schema"
 )
 
 // Subset describes a monthly session that ran without some members. Its contents are verified only
@@ -79,8 +80,8 @@ func (s *Session) setCeilings(perMember map[string]int) {
 
 // announced returns one report line per bank, showing its announced accounts, ceiling and released
 // scores. A bank without a ceiling is skipped unless the session has alerts. The replay has already
-// derived the alerts from the flags, and checked that the members released their masks for no other
-// positions.
+// derived the alerts from the comparisons, and checked that the members released their masks for no
+// other positions.
 func (s *Session) announced() (list texts) {
 	for _, name := range s.members {
 		count, announced := s.Accounts[name]
@@ -92,9 +93,12 @@ func (s *Session) announced() (list texts) {
 			line += fmt.Sprintf(", %d agreed", s.Ceilings[name])
 		}
 		for _, a := range s.Alerts {
-			if a.Bank == name {
-				line += fmt.Sprintf("; %s released, of at most %d; %d near the cut-off, whose rough value it knows",
-					human.Count(a.Released, "score"), a.Budget, a.Crowded)
+			if a.Bank != name {
+				continue
+			}
+			line += fmt.Sprintf("; %s released, of at most %d", human.Count(a.Released, "score"), a.Budget)
+			if !schema.VersionFeatures(s.manifest.Version).Ranks {
+				line += fmt.Sprintf("; %d near the cut-off, whose rough value it knows", a.Crowded)
 			}
 		}
 		list = append(list, line+".")

@@ -31,6 +31,9 @@ const (
 // opensOnlyAlerts reports whether m sets alert_share.
 func opensOnlyAlerts(m schema.PropagateManifest) bool { return m.AlertShare > 0 }
 
+// ranks reports whether a session of m finds any alerts by ranking.
+func ranks(m schema.PropagateManifest) bool { return schema.VersionFeatures(m.Version).Ranks }
+
 // alertValueBits returns the width of an alert value, including its fractional bits.
 func (s *setup) alertValueBits() int { return Rules(s.Manifest).AlertBits() + ladder.Fraction }
 
@@ -59,8 +62,9 @@ func (a *agreed) scaleOf(account int) scale {
 }
 
 // fillerValue returns the alert value for the accounts that get no joint score because they are
-// reported or withheld. With a value of their own they could be counted in the public flags, so
-// they take that of a typical account: the median among those that the budget does not cover.
+// reported or withheld. With a value of their own they could be counted by a bank that shifts the
+// values with its masks, so they take that of a typical account: the median among those that the
+// budget does not cover.
 //
 // The values come from the bank's own data, without the risk that arrives through other banks. They
 // are therefore lower bounds, and the filler can displace an alert only in a tie.
@@ -111,17 +115,22 @@ func readSeed(stream io.Reader) (seed [32]byte) {
 	return seed
 }
 
+// permutation returns the numbers below n in a uniformly random order.
+func permutation[T int | uint64](n int, random io.Reader) []T {
+	order := make([]T, n)
+	for i := range order {
+		other := sample.Below(random, big.NewInt(int64(i+1))).Int64()
+		order[i] = order[other]
+		order[other] = T(i)
+	}
+	return order
+}
+
 // shuffled returns a copy of the state in which this party's accounts are packed in a uniformly
 // random order derived from seed.
 func (a *agreed) shuffled(seed [32]byte) *agreed {
-	order, stream := make([]int, a.accounts()), sample.Stream(seed)
-	for account := range order {
-		other := sample.Below(stream, big.NewInt(int64(account+1))).Int64()
-		order[account] = order[other]
-		order[other] = account
-	}
 	copied := *a
-	copied.selection.opened = order
+	copied.selection.opened = permutation[int](a.accounts(), sample.Stream(seed))
 	return &copied
 }
 
@@ -145,23 +154,26 @@ func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 }
 
 // alertsOf returns the scores of all this party's accounts: joint scores for the alerts, and local
-// scores for the rest. numbers[i] is the alert value at position descent.Chosen[i]. It returns an
+// scores for the rest. numbers[i] is the alert value at position chosen.positions[i]. It returns an
 // error naming the account's row if a value is out of range or contradicts the comparisons that
 // selected it.
-func (a *agreed) alertsOf(descent ladder.Descent, numbers []uint64) ([]ledger.Score, error) {
+func (a *agreed) alertsOf(chosen choice, numbers []uint64) ([]ledger.Score, error) {
 	out := slices.Clone(a.selection.closed)
-	for i, position := range descent.Chosen {
+	misfit := chosen.misfit(numbers)
+	for i, position := range chosen.positions {
 		at := a.selection.account(int(position))
 		s := a.scaleOf(at)
 		joint := numbers[i] - s.base // underflow fails the range check below
 		if joint > uint64(a.maxValue())*s.factor>>(factorBits-ladder.Fraction)+uint64(a.Key.Threshold) {
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range", at+1))
 		}
-		if !descent.Fits(i, numbers[i]) {
+		if i == misfit {
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range for the "+
 				"comparisons that selected it", at+1))
 		}
-		if s.slope > 0 { // a reported or withheld account keeps its local score, even if it is chosen
+		// The budget is always filled, so it can include accounts that are no alerts: reported or
+		// withheld ones, and those whose value may be 0. They keep their local scores.
+		if s.slope > 0 && numbers[i] >= 1<<ladder.LowestBit {
 			out[at] = a.score(at, math.Ldexp(float64(joint), -ladder.Fraction)/s.slope)
 		}
 	}

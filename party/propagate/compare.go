@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"iter"
 	"math/big"
+	"math/bits"
+	"slices"
 
 	"riskprop/crypto/ladder"
 	"riskprop/party"
@@ -23,6 +25,14 @@ type alertState struct {
 // size returns the number of bytes that the given owner's accounts occupy in each bit plane of a
 // [ladder.Vector].
 func (c *alertState) size(owner int) int { return c.starts[owner+1] - c.starts[owner] }
+
+// tieBits returns the width of the numbers that break ties, or 0 if the session has none.
+func (c *alertState) tieBits() int {
+	if !ranks(c.Manifest) {
+		return 0
+	}
+	return bits.Len(uint(slices.Max(c.announced)))
+}
 
 // ownerSlice returns the section of v that belongs to the given owner's accounts.
 func (c *alertState) ownerSlice(owner int, v ladder.Vector) ladder.Vector {
@@ -51,6 +61,39 @@ func (c *alertState) share(s *party.Secrets, secret ladder.Vector, yield func(pa
 	}
 }
 
+// openingPlan returns the plan of a round in which every member broadcasts its share of a secret
+// bit vector. The size argument is the length of the secret vector in bytes.
+func (c *alertState) openingPlan(name string, about party.About, size int) party.Plan {
+	messages := party.EachToAll(c.n, ladder.Word, c.sharing.Planes()*size/ladder.Word)
+	return party.Plan{Name: name, About: about, Phase: Opening, Messages: messages}
+}
+
+// broadcast yields the concatenated shares as one message to all members.
+func broadcast(shares []ladder.Vector) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		yield(party.Chunk{To: party.Everybody, Data: ladder.Concat(shares...).Bytes()}, nil)
+	}
+}
+
+// multiply returns the messages in which this party, if it is one of the first 2t+1, reshares its
+// products.
+func (c *alertState) multiply(s *party.Secrets, products func() ladder.Vector) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		if c.self < c.sharing.Multipliers() {
+			c.share(s, products(), yield)
+		}
+	}
+}
+
+// reduce returns this party's shares of the reshared products, which have size bytes per bit plane.
+func (c *alertState) reduce(in party.Inbox, size int) ladder.Vector {
+	shares := make([]ladder.Vector, c.sharing.Multipliers())
+	for dealer := range shares {
+		shares[dealer] = c.sharing.Share(dealer, in.Self, size, in.Private[dealer])
+	}
+	return c.sharing.Reduce(shares)
+}
+
 // Verify accepts any data, because every byte string of the planned length is a valid share.
 func (c *alertState) Verify(party.Message, []byte) error { return nil }
 
@@ -58,7 +101,7 @@ func (c *alertState) Verify(party.Message, []byte) error { return nil }
 // section 4.5. An alert value is the sum of t+1 terms, where t is the key's threshold. The
 // account's bank shares term 0, the masked value. The t members that masked the value share terms 1
 // to t, which are their negated masks. The sum is modulo 2^alertValueBits, and includes a carry of
-// at most t from the lower bits.
+// at most t from the lower bits. The account's bank also shares a number that breaks ties.
 type deal struct {
 	*alertState
 	transcript [32]byte // transcript hash before the mask round, used to rederive the masks
@@ -86,7 +129,9 @@ func (r *deal) termsSize(dealer, terms int) (size int) {
 	return size
 }
 
-func (r *deal) dealtSize(dealer int) int { return r.termsSize(dealer, r.Key.Threshold+1) }
+func (r *deal) dealtSize(dealer int) int {
+	return r.termsSize(dealer, r.Key.Threshold+1) + r.tieBits()*r.size(dealer)
+}
 
 func (r *deal) Plan() party.Plan {
 	about := party.About{
@@ -108,6 +153,11 @@ func (r *deal) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 				term[position] = -term[position]
 			}
 			lists = append(lists, ladder.Lists(term, r.alertValueBits())...)
+		}
+		if ranks(r.Manifest) {
+			// The numbers must not follow the accounts' order, or they would undo the shuffle.
+			ties := permutation[uint64](r.accounts(), s.Stream("ties"))
+			lists = append(lists, ladder.Lists(ties, r.tieBits())...)
 		}
 		r.share(s, r.sharing.Embed(lists), yield)
 	}
@@ -133,7 +183,24 @@ func (r *deal) Next(in party.Inbox) (party.Round, error) {
 			terms[bit] = append(terms[bit], ladder.Concat(byOwner...))
 		}
 	}
-	return &add{alertState: r.alertState, circuit: ladder.NewCircuit(terms)}, nil
+	next := &add{alertState: r.alertState, circuit: ladder.NewCircuit(terms), ties: r.tiesIn(dealt)}
+	if !ranks(r.Manifest) {
+		next.circuit = next.circuit.WithRungs()
+	}
+	return next, nil
+}
+
+// tiesIn returns this party's shares of the bits of the tie numbers, given each member's vector.
+func (r *deal) tiesIn(dealt []ladder.Vector) (ties []ladder.Vector) {
+	for bit := range r.tieBits() {
+		byOwner := make([]ladder.Vector, r.n)
+		for owner, v := range dealt {
+			first := r.termsSize(owner, r.Key.Threshold+1) + bit*r.size(owner)
+			byOwner[owner] = v.Slice(first, first+r.size(owner))
+		}
+		ties = append(ties, ladder.Concat(byOwner...))
+	}
+	return ties
 }
 
 // add is the round that computes one bit of every alert value, by running an adder circuit on the
@@ -142,12 +209,18 @@ func (r *deal) Next(in party.Inbox) (party.Round, error) {
 type add struct {
 	*alertState
 	bit     int
-	circuit ladder.Circuit // state of the adder circuit; zero for an auditor
+	circuit ladder.Circuit  // state of the adder circuit; zero for an auditor
+	ties    []ladder.Vector // shares of the bits of the tie numbers, kept for the ranking
 }
 
 func addName(bit int) string { return fmt.Sprintf("add.%d", bit) }
 
-func (r *add) dealtSize(int) int { return ladder.Products(r.Key.Threshold+1, r.bit) * r.starts[r.n] }
+func (r *add) dealtSize(int) int {
+	if !ranks(r.Manifest) {
+		return ladder.Products(r.Key.Threshold+1, r.bit) * r.starts[r.n]
+	}
+	return r.Key.Threshold * r.starts[r.n]
+}
 
 func (r *add) Plan() party.Plan {
 	about := party.About{
@@ -160,29 +233,20 @@ func (r *add) Plan() party.Plan {
 }
 
 func (r *add) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		if r.self < r.sharing.Multipliers() {
-			r.share(s, r.circuit.Multiply(), yield)
-		}
-	}
+	return r.multiply(s, r.circuit.Multiply)
 }
 
 func (r *add) Next(in party.Inbox) (party.Round, error) {
-	next := &add{alertState: r.alertState, bit: r.bit + 1}
+	next := *r
+	next.bit++
 	if in.Self >= 0 {
-		shares := make([]ladder.Vector, r.sharing.Multipliers())
-		for dealer := range shares {
-			shares[dealer] = r.sharing.Share(dealer, in.Self, r.dealtSize(dealer), in.Private[dealer])
-		}
-		next.circuit = r.circuit.Next(r.sharing.Reduce(shares))
+		next.circuit = r.circuit.Next(r.reduce(in, r.dealtSize(in.Self)))
 	}
-	if next.bit < r.alertValueBits() {
-		return next, nil
+	switch {
+	case next.bit < r.alertValueBits():
+		return &next, nil
+	case !ranks(r.Manifest):
+		return newFlags(r.alertState, next.circuit), nil
 	}
-	first := &flags{alertState: r.alertState, circuit: next.circuit}
-	for _, accounts := range r.announced {
-		first.descents = append(first.descents,
-			ladder.NewDescent(accounts, r.Manifest.Budget(accounts), r.alertValueBits()))
-	}
-	return first, nil
+	return newRank(&next), nil
 }

@@ -30,7 +30,7 @@
 //	masked       every bank confirms the masks that it has read
 //	open         each owner decrypts its masked values
 //	deal, add.e  secret-share the bits of the masked values and masks, and subtract the masks
-//	flags.j      open the results of comparisons with a public ladder of thresholds
+//	rank.j.k     compare the values with each other, and open only which of two is larger
 //	release      a majority opens the masks of the chosen positions (indexes of shuffled accounts)
 //
 // Between scores rounds, every party updates its accounts under encryption, with one
@@ -52,8 +52,9 @@
 // already know.
 //
 // Message sizes are public. They reveal how many accounts each bank has, how many edges each pair
-// of banks shares, and how many scores one bank sends to another. With alert_share, the flags show
-// how many of a bank's accounts reach each threshold, and so can show how many reports it hides.
+// of banks shares, and how many scores one bank sends to another. With alert_share, the outcomes of
+// the comparisons are public too. They are those of a random order, whatever the scores are. Only
+// the owner knows which accounts they concern, and so learns a partial order of its accounts.
 //
 // A final score is an exact, high-precision weighted sum whose weights the bank knows. In a session
 // with just one iteration, an account with a single foreign source therefore reveals that source's

@@ -69,7 +69,7 @@ func fixedMessage(from, to, width, count int) party.Message {
 }
 
 // lastRounds returns the names of the rounds after the last scores round, assuming no member is
-// missing. The number of flags rounds varies, so only the first is listed.
+// missing. The number of rounds that select the alerts varies, so only the first is listed.
 func (s *setup) lastRounds() []string {
 	if !opensOnlyAlerts(s.Manifest) {
 		return []string{"final", "open"}
@@ -82,7 +82,10 @@ func (s *setup) lastRounds() []string {
 	for bit := range s.alertValueBits() {
 		names = append(names, addName(bit))
 	}
-	return append(names, "flags.1", "release")
+	if !ranks(s.Manifest) {
+		return append(names, "flags.1", "release")
+	}
+	return append(names, rankName(1, 1), "release")
 }
 
 // roundsAfter returns the names that follow name in lastRounds.

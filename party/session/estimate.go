@@ -15,7 +15,7 @@ import (
 type Estimate struct {
 	Note string `json:"note"` // human-readable summary of the estimate
 	// RoundsLeft is the number of rounds remaining, including the current one, or 0 if unknown. The
-	// number of "flags" rounds depends on the scores, so they are counted as a single round.
+	// number of rounds that select the alerts varies, so they are counted as a single round.
 	RoundsLeft int `json:"rounds_left,omitempty"`
 	// Mean is the mean duration of the completed rounds on which the estimate is based. While key
 	// generation searches for a Paillier modulus, Mean is the mean duration of a failed attempt.
@@ -29,7 +29,7 @@ func newEstimate(s Status) *Estimate {
 	rest := append([]string{s.Name}, s.plan.Rest...)
 	switch {
 	case s.plan.Search && s.plan.Phase == propagate.Opening:
-		return &Estimate{Note: "The number of flags rounds depends on the scores. The release round follows."}
+		return &Estimate{Note: "The number of rounds that select the alerts varies. The release round follows."}
 	case s.plan.Search:
 		return estimateSearch(s)
 	case s.Protocol == schema.Keygen:

@@ -5,18 +5,12 @@ import (
 	"slices"
 )
 
-// Fraction is the number of fractional bits in the fixed-point numbers: 2^Fraction represents 1.
-const Fraction = 26
+// This file has the public ladder of thresholds with which protocols 6 and 7 find alerts. It stays
+// so that stored sessions can be audited, replayed and recovered.
 
-const (
-	// lowestBit sets the lowest threshold of the ladder, 2^lowestBit. Carries from discarded low
-	// bits can add up to 15 to a number (party/PROTOCOL.md, section 4). The threshold must exceed
-	// this error, or a true value of 0 could become an alert.
-	lowestBit = 6
-	// tieBreakBits limits the precision of tie-breaking. If more candidates reach a rung than can
-	// be chosen, they are compared on at most this many bits below the rung's leading bit.
-	tieBreakBits = 12
-)
+// tieBreakBits limits the precision of tie-breaking. If more candidates reach a rung than can be
+// chosen, they are compared on at most this many bits below the rung's leading bit.
+const tieBreakBits = 12
 
 // Rung is one of the fixed thresholds that make up the ladder. Its value is 2^Bit·(1 + Quarter/4).
 // There are four rungs per power of two below 2^Fraction, and one per power of two from there up.
@@ -26,7 +20,7 @@ type Rung struct{ Bit, Quarter int }
 func (r Rung) value() uint64 { return uint64(4+r.Quarter) << (r.Bit - 2) }
 
 // hasFourRungs reports whether the ladder has four rungs with the given leading bit.
-func hasFourRungs(bit int) bool { return lowestBit <= bit && bit < Fraction }
+func hasFourRungs(bit int) bool { return LowestBit <= bit && bit < Fraction }
 
 // below returns the next lower rung.
 func (r Rung) below() Rung {
@@ -38,6 +32,50 @@ func (r Rung) below() Rung {
 	}
 	return Rung{r.Bit - 1, 0}
 }
+
+// needsQuarters reports whether the round for the given bit computes flags for the thresholds 1.25,
+// 1.5 and 1.75 times 2^bit (see [Circuit.Flags]). This takes three extra products. It is true for
+// bits with four rungs, and also for LowestBit-1, because the round for LowestBit reuses one of
+// those products.
+func needsQuarters(bit int) bool { return hasFourRungs(bit) || hasFourRungs(bit+1) }
+
+// Products returns the number of vector multiplications for the given bit, in a circuit with rungs.
+func Products(terms, bit int) int {
+	if needsQuarters(bit) {
+		return terms + 2
+	}
+	return terms - 1
+}
+
+// WithRungs returns a new circuit that also prepares the comparisons with every [Rung].
+func (c Circuit) WithRungs() Circuit {
+	c.hasRungs = true
+	return c
+}
+
+// multiplyRungs returns the extra products for the current bit, given the share of its sum.
+func (c Circuit) multiplyRungs(sum Vector) []Vector {
+	bit := len(c.rungs)
+	if !c.hasRungs || !needsQuarters(bit) {
+		return nil
+	}
+	first, second := c.rungs[bit-1], c.rungs[bit-2]
+	return []Vector{sum.times(second[0]), sum.times(first[0]), sum.times(first[2])}
+}
+
+// nextRungs returns c.rungs with those of the current bit, given its sum and its reduced products.
+func (c Circuit) nextRungs(sum Vector, product func(i int) Vector) [][4]Vector {
+	quarters := [4]Vector{sum, sum, sum, sum} // bits with a single rung use only quarter 0
+	for quarter := 1; quarter < 4 && needsQuarters(len(c.rungs)); quarter++ {
+		quarters[quarter] = product(len(c.carries) + quarter - 1)
+	}
+	return append(slices.Clip(c.rungs), quarters)
+}
+
+// Flags returns the party's shares of one flag per number. A flag is 1 if every bit set in r's
+// threshold is also set in the number. For a number that is below all higher rungs, the flag is
+// therefore 1 exactly when the number is at least r's threshold.
+func (c Circuit) Flags(r Rung) Vector { return c.rungs[r.Bit][r.Quarter] }
 
 // Descent finds the positions of the largest numbers in a secret list. The budget is the maximum
 // number of positions to choose. Each step reveals one flag per candidate position, which tells
@@ -65,7 +103,7 @@ type Descent struct {
 // NewDescent returns a Descent for a list with the given number of positions. It chooses at most
 // budget of them. The numbers in the list must be below 2^bits.
 func NewDescent(positions, budget, bits int) Descent {
-	d := Descent{budget: budget, rung: Rung{Bit: bits - 1}, last: lowestBit, ceiling: math.MaxUint64}
+	d := Descent{budget: budget, rung: Rung{Bit: bits - 1}, last: LowestBit, ceiling: math.MaxUint64}
 	if budget > 0 {
 		d.Candidates = make([]uint32, positions)
 	}
@@ -87,14 +125,7 @@ func (d Descent) Threshold() uint64 { return d.floor | d.rung.value() }
 // Next returns the state after one step. flag(i) reports whether the number at position
 // Candidates[i] is at least [Descent.Threshold].
 func (d Descent) Next(flag func(i int) bool) Descent {
-	var above, below []uint32
-	for i, position := range d.Candidates {
-		if flag(i) {
-			above = append(above, position)
-		} else {
-			below = append(below, position)
-		}
-	}
+	above, below := partition(d.Candidates, flag)
 	next := d
 	if len(d.Chosen)+len(above) <= d.budget {
 		next = d.choose(above, d.Threshold())
@@ -109,7 +140,7 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 		next.rung = d.rung.below()
 	case d.floor == 0: // the flagged candidates exceed the budget for the first time
 		next.Crowded = len(above)
-		next.last = max(lowestBit, d.rung.Bit-tieBreakBits)
+		next.last = max(LowestBit, d.rung.Bit-tieBreakBits)
 		next.rung = Rung{Bit: d.rung.Bit - 1}
 		if hasFourRungs(d.rung.Bit) {
 			// Skip the next two bits, which the comparisons with quarter rungs have already
@@ -139,10 +170,15 @@ func (d Descent) choose(positions []uint32, low uint64) Descent {
 	return d
 }
 
-// Fits reports whether number lies in the range that the comparisons revealed for position
-// Chosen[i].
-func (d Descent) Fits(i int, number uint64) bool {
-	return d.ranges[i].Low <= number && number < d.ranges[i].High
+// Misfit returns the index of the first number outside the range that the comparisons revealed for
+// it, or -1. numbers[i] is the number at position Chosen[i].
+func (d Descent) Misfit(numbers []uint64) int {
+	for i, number := range numbers {
+		if number < d.ranges[i].Low || number >= d.ranges[i].High {
+			return i
+		}
+	}
+	return -1
 }
 
 // Range is the interval [Low, High) in which a number must lie, given the revealed comparison
