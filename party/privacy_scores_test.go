@@ -2,14 +2,17 @@ package party_test
 
 import (
 	"fmt"
+	"io"
 	"math"
 	"math/big"
+	"math/bits"
 	"slices"
 	"testing"
 
 	"gonum.org/v1/gonum/stat"
 
 	"riskprop/crypto/fixed"
+	"riskprop/crypto/ladder"
 	"riskprop/crypto/sample"
 	"riskprop/party"
 	"riskprop/party/partytest/long"
@@ -174,6 +177,16 @@ func TestNoiseIsSecretFixedAndFresh(t *testing.T) {
 	})
 }
 
+// shuffle returns the numbers below n after a Fisher-Yates shuffle with the given randomness.
+func shuffle(n int, stream io.Reader) (order []uint64) {
+	for i := range uint64(n) {
+		position := sample.Below(stream, new(big.Int).SetUint64(i+1)).Int64()
+		order = append(order, i)
+		order[i], order[position] = order[position], i
+	}
+	return order
+}
+
 // alertValues returns bank 0's alert values with the given secrets, by position and by account. It
 // assumes that the order is a Fisher-Yates shuffle by the seed that the bank saves in mask.
 func (r *recording) alertValues(vary func(*party.Secrets) *party.Secrets) (byPosition, byAccount []string) {
@@ -189,13 +202,7 @@ func (r *recording) alertValues(vary func(*party.Secrets) *party.Secrets) (byPos
 			byPosition = append(byPosition, slot.String())
 		}
 	}
-	stream := sample.Stream([32]byte(mask.resend(vary(mask.secrets))[0]))
-	var order []int
-	for account := range r.accounts {
-		position := sample.Below(stream, big.NewInt(int64(account+1))).Int64()
-		order = append(order, account)
-		order[account], order[position] = order[position], account
-	}
+	order := shuffle(r.accounts, sample.Stream([32]byte(mask.resend(vary(mask.secrets))[0])))
 	byAccount = make([]string, r.accounts)
 	for position, account := range order {
 		byAccount[account] = byPosition[position]
@@ -203,7 +210,7 @@ func (r *recording) alertValues(vary func(*party.Secrets) *party.Secrets) (byPos
 	return byPosition[:r.accounts], byAccount
 }
 
-// The flags are public by position, so positions must say nothing about accounts. The order is a
+// The outcomes are public by position, so positions must say nothing about accounts. The order is a
 // uniform shuffle by the bank's whole secret seed (PROTOCOL.md, section 4.3).
 func TestPositionsAreSecret(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
@@ -223,6 +230,54 @@ func TestPositionsAreSecret(t *testing.T) {
 		}
 		if !slices.Equal(accounts, otherAccounts) {
 			t.Error("the order is not the Fisher-Yates shuffle of the bank's seed")
+		}
+	})
+}
+
+// tieNumbers returns the tie numbers that bank 0 deals with the given secrets, by position.
+func (r *recording) tieNumbers(t *testing.T, s *party.Secrets) (numbers []uint64) {
+	sent, shares := r.turnOf(0, "deal").resend(s), make([][]byte, r.banks)
+	for to := r.threshold; to < r.banks; to++ { // the others get seeds
+		shares[to] = sent[to]
+	}
+	lists, err := ladder.Sharing{Parties: r.banks, Threshold: r.threshold}.Open(shares)
+	if err != nil {
+		t.Fatal(err)
+	}
+	width := bits.Len(uint(r.accounts))
+	for position := range r.accounts {
+		numbers = append(numbers, ladder.Number(lists[len(lists)-width*ladder.Size(r.accounts):], position, width))
+	}
+	return numbers
+}
+
+// The tie numbers are a uniform shuffle from a stream of their own (PROTOCOL.md, section 4.5). They
+// change with the root key and the transcript, although the order of the accounts does not.
+func TestTieNumbersAreSecretAndFresh(t *testing.T) {
+	forEachRecording(t, func(t *testing.T, r *recording) {
+		if !r.alerts || !schema.VersionFeatures(r.version).Ranks {
+			return
+		}
+		secrets := r.turnOf(0, "deal").secrets
+		ties := r.tieNumbers(t, secrets)
+		if want := shuffle(r.accounts, secrets.Stream("ties")); !slices.Equal(ties, want) {
+			t.Fatalf("got %v, want %v", ties, want)
+		}
+		mask := r.turnOf(0, "mask")
+		for name, other := range map[string][]uint64{
+			"the accounts' indexes":       shuffle(r.accounts, sample.Stream([32]byte(mask.sent[0]))),
+			"those of another root":       r.tieNumbers(t, otherRoot(secrets)),
+			"those of another transcript": r.tieNumbers(t, secrets.WithOtherTranscript()),
+		} {
+			equal := 0
+			for position, tie := range ties {
+				if tie == other[position] {
+					equal++
+				}
+			}
+			if equal > 10 { // 1 is expected
+				t.Errorf("%d tie numbers equal %s", equal, name)
+			}
 		}
 	})
 }

@@ -173,8 +173,8 @@ var recordings = make(map[recordedSetting]*recording)
 
 // forEachRecording runs test on sessions of three banks in every version, with and without alerts
 // where the version has them. Further sessions in the oldest and the newest version have the other
-// method, larger thresholds, and a bank that is not among the first 2t+1. With slow tests, every
-// version with alerts has these sessions. A sample has only three banks in the newest version.
+// method, larger thresholds, and a bank that is not among the first 2t+1. With slow tests, so has
+// the oldest version with alerts. A sample has only three banks in the newest version.
 func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 	long.NoRace(t)
 	for version := uint8(schema.ManifestVersion); version <= newestVersion(); version++ {
@@ -189,7 +189,7 @@ func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 		switch {
 		case version == schema.ManifestVersion:
 			settings = append(settings, recordedSetting{banks: 8})
-		case version == newestVersion(), hasAlerts && long.Enabled():
+		case version == newestVersion(), version == schema.ManifestVersion3 && long.Enabled():
 			settings = append(settings, recordedSetting{banks: 3, neighbourhood: true},
 				recordedSetting{banks: 6, alerts: true, neighbourhood: true})
 		}

@@ -58,7 +58,7 @@ func (r *recording) draws(u *turn, sent mailing) (draws []draw, known bool) {
 			{purpose: "mask", bound: bound, values: r.decrypt(r.ciphertexts(u, sent))},
 			{purpose: "seed of the order", bound: powerOfTwo(256), values: u.numbers(sent, u.bank), perSession: true},
 		}, true
-	case "deal", "add":
+	case "deal", "add", "rank": // the tie numbers have their own test
 		seeds := draw{purpose: "seed of a share", bound: powerOfTwo(256), disclosed: true}
 		for to := range r.banks {
 			if len(sent[to]) == 32 {
@@ -428,7 +428,7 @@ func TestSealedMessagesAreRandomized(t *testing.T) {
 func TestBitsAreSharedWithFullDegree(t *testing.T) {
 	forEachRecording(t, func(t *testing.T, r *recording) {
 		for _, u := range r.turns {
-			if (u.kind() != "deal" && u.kind() != "add") || len(u.sent) == 0 {
+			if !slices.Contains([]string{"deal", "add", "rank"}, u.kind()) || len(u.sent[u.bank]) == 0 {
 				continue
 			}
 			if draws, _ := r.draws(u, u.sent); len(draws[0].values) != r.threshold {

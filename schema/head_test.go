@@ -132,8 +132,8 @@ func TestOpenRefusesOtherSigners(t *testing.T) {
 		t.Errorf("the control: %v", err)
 	}
 	wantOpenRejects(t, roster, "another protocol than was signed", subject, seal(Protocol+1, signedText(Protocol, subject, payload)))
-	other, err := Open(subject, seal(Protocol7+1, signedText(Protocol7+1, subject, payload)), roster)
-	if err != nil || !reflect.DeepEqual(other.Head, &Head{Protocol: Protocol7 + 1}) {
+	other, err := Open(subject, seal(Protocol8+1, signedText(Protocol8+1, subject, payload)), roster)
+	if err != nil || !reflect.DeepEqual(other.Head, &Head{Protocol: Protocol8 + 1}) {
 		t.Errorf("a head of another protocol: %+v, %v", other.Head, err)
 	}
 	wantOpenRejects(t, roster, "the payload alone is signed", subject, seal(Protocol, payload))

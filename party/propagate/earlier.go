@@ -68,7 +68,7 @@ func InitialScores(key *paillier.Key, own []byte) []*big.Int {
 }
 
 // flags is a round that reveals which of each bank's shuffled scores reach a threshold. It is one
-// step of the bank's search for alerts; see [ladder.Descent] and PROTOCOL.md, section 8.1. All
+// step of the bank's search for alerts; see [ladder.Descent] and PROTOCOL.md, section 8.6. All
 // parties compute the search state from the log, so no bank chooses which bits are opened. A bank
 // that cheats can still choose the values whose bits they are, and so learn scores sent to it.
 //

@@ -28,16 +28,17 @@ func (s *fixture) distinctRounds() (rounds []round) {
 	return rounds
 }
 
-// Each plan lists the rounds that really follow it. The list includes only the first of the flags
-// rounds, and starts after any search. Before the key generation it also omits that phase.
+// Each plan lists the rounds that really follow it. The list includes only the first of the flags or
+// rank rounds, and starts after any search. Before the key generation it also omits that phase.
 func TestPlansListTheFollowingRounds(t *testing.T) {
 	long.NoRace(t)
 	eachFixture(t, 3, func(t *testing.T, s *fixture) {
 		for i, r := range s.rounds {
 			var want []string
 			for _, later := range s.rounds[i+1:] {
-				isRepeat := later.kind() == "flags" && later.Name != "flags.1"
-				isSearch := r.Search && later.Search && later.kind() != "flags"
+				selects := later.kind() == "flags" || later.kind() == "rank"
+				isRepeat := selects && later.Name != "flags.1" && later.Name != "rank.1.1"
+				isSearch := r.Search && later.Search && !selects
 				isLaterKey := r.Phase == propagate.Setup && later.Phase == schema.Keygen
 				if !isRepeat && !isSearch && !isLaterKey {
 					want = append(want, later.Name)

@@ -463,12 +463,12 @@ func TestReadOnlyRunDoesNotAbort(t *testing.T) {
 func TestProtocolMismatch(t *testing.T) {
 	w := newWorld(t)
 	slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "charlie", Part: schema.HeadPart}
-	head := schema.Head{Protocol: schema.Protocol7 + 1}
+	head := schema.Head{Protocol: schema.Protocol8 + 1}
 	if err := w.store.Open(nil).Append(t.Context(), slot.Subject(), partytest.SignHead(slot, head)); err != nil {
 		t.Fatal(err)
 	}
 	want := fmt.Sprintf("charlie runs protocol %d, this party runs %d: upgrade the older program first",
-		schema.Protocol7+1, schema.Protocol)
+		schema.Protocol8+1, schema.Protocol)
 	_, err := node.Run(t.Context(), w.config(t, 0, nil))
 	if !errors.Is(err, schema.ErrDisagree) || !strings.Contains(err.Error(), want) || party.Culprit(err) != "" {
 		t.Errorf("alice: %v", err)

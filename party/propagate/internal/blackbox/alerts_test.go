@@ -230,6 +230,7 @@ func TestAlertOfTheLargestHub(t *testing.T) {
 		banks[0].transactions += fmt.Sprintf("x%d,bob,h,alice,100000000000000,0,\n", i)
 	}
 	s := newSession6(t, readBooks(t, neighbourhood(0), banks), func(m *schema.PropagateManifest) {
+		m.Version = schema.ManifestVersion5
 		m.AlertShare = schema.ShareUnit
 	})
 	done := s.finish(s.readers(s.log(t))...)
@@ -243,11 +244,15 @@ func TestWithheldAccountsAreNotAlerts(t *testing.T) {
 	long.NoRace(t)
 	payment := paymentFromBob("a", "5")
 	banks := [3]books{{"a,0.9\nb,0.1\nc,0.05\n", payment, ""}, {"x,0.8\n", payment, ""}}
-	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.MinSources = 2 })
-	done := s.finish(s.readers(s.log(t))...)[0]
-	if a, b := done.Scores[0], done.Scores[1]; a.Basis() != ledger.BasisAlone || b.Basis() != ledger.BasisJoint {
-		t.Errorf("%+v", done.Scores)
-	}
+	forEachOwnKeyVersion(t, func(t *testing.T, version uint8) {
+		s := newSeededSession(t, version, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
+			m.MinSources = 2
+		})
+		done := s.finish(s.readers(s.log(t))...)[0]
+		if a, b := done.Scores[0], done.Scores[1]; a.Basis() != ledger.BasisAlone || b.Basis() != ledger.BasisJoint {
+			t.Errorf("%+v", done.Scores)
+		}
+	})
 }
 
 // Repeating a session on an empty log must generate a new key, even with the same identities and
@@ -343,9 +348,10 @@ func TestMajorityOpensAlerts(t *testing.T) {
 	long.Test(t)
 	forEachOwnKeyVersion(t, func(t *testing.T, version uint8) {
 		s := newSeededSession(t, version, randomLedgers(t, 5, 12, false), nil)
-		log := s.until("flags.3")
+		round := searchRound(version, 3)
+		log := s.until(round)
 		present := s.readers(s.copyOf(log))[1:]
-		if err := errors.Join(runErrors(present...)...); err != nil || present[0].Machine.Name() != "flags.3" {
+		if err := errors.Join(runErrors(present...)...); err != nil || present[0].Machine.Name() != round {
 			t.Errorf("without a bank the others have come to %s: %v", present[0].Machine.Name(), err)
 		}
 		all := s.readers(log)[:5]
@@ -356,6 +362,14 @@ func TestMajorityOpensAlerts(t *testing.T) {
 		}
 		s.checkAgainstPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
 	})
+}
+
+// searchRound returns the name of the first round of a step in the search for alerts.
+func searchRound(version uint8, step int) string {
+	if schema.VersionFeatures(version).Ranks {
+		return fmt.Sprintf("rank.%d.1", step)
+	}
+	return fmt.Sprint("flags.", step)
 }
 
 // The top account takes one of three alerts, and seven accounts tie for the other two.

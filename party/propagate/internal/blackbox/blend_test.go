@@ -1,6 +1,7 @@
 package blackbox_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -19,6 +20,7 @@ import (
 
 // evenBook describes a session in which alice has 40 accounts, a00 to a39, with the same score.
 type evenBook struct {
+	version    uint8 // 4 by default
 	rules      ledger.Rules
 	score      float64
 	others     string // further rows of alice's accounts
@@ -49,7 +51,7 @@ func (b evenBook) session(t *testing.T, reports int) *session6 {
 	}
 	ledgers := readBooks(t, b.rules, [3]books{1: {"x,0.9\n", payments, ""}})
 	ledgers[0] = alice
-	return newSeededSession(t, schema.ManifestVersion4, ledgers, func(m *schema.PropagateManifest) {
+	return newSeededSession(t, cmp.Or(b.version, schema.ManifestVersion4), ledgers, func(m *schema.PropagateManifest) {
 		m.AlertShare = b.share
 		m.MinSources = b.minSources
 	})
@@ -132,7 +134,7 @@ func TestReportedAccountsWinOnlyTies(t *testing.T) {
 	long.Test(t)
 	for _, rules := range []ledger.Rules{protocol5(), neighbourhood(0)} {
 		// The budget of 20 exceeds the 10 accounts that are not reported.
-		s := evenBook{rules: rules, score: 0.01, paidByBob: 2, share: 500_000}.session(t, 30)
+		s := evenBook{version: 5, rules: rules, score: 0.01, paidByBob: 2, share: 500_000}.session(t, 30)
 		done := s.finish(s.readers(s.log(t))...)
 		if released := done[3].Report.Alerts[0].Released; released != 20 || done[0].Err != nil {
 			t.Fatalf("%d scores are released: %v", released, done[0].Err)
@@ -159,7 +161,7 @@ func TestReportedAccountsStayBelowAlerts(t *testing.T) {
 	}
 	banks[0].accounts += "r1,1\nr2,1\n"
 	banks[1] = books{"x,0\ny,0\n", banks[0].transactions + "x,bob,y,bob,1000000000,0,\n", ""}
-	s := newSeededSession(t, schema.ManifestVersion4, readBooks(t, neighbourhood(0), banks), nil)
+	s := newSeededSession(t, schema.ManifestVersion5, readBooks(t, neighbourhood(0), banks), nil)
 	s.checkAgainstPlain(s.finish(s.readers(s.log(t))...))
 }
 
@@ -189,10 +191,10 @@ func TestSessionKeepsItsRuleForReports(t *testing.T) {
 // All parties restart before and after the values of the reported accounts are encrypted.
 func TestRestartKeepsReportsBlended(t *testing.T) {
 	long.Test(t)
-	s := evenBook{rules: protocol5(), score: 0.01, paidByBob: 2, share: 500_000}.session(t, 30)
+	s := evenBook{version: 5, rules: protocol5(), score: 0.01, paidByBob: 2, share: 500_000}.session(t, 30)
 	steady, restarted := s.log(t), s.log(t)
 	want := s.finish(s.readers(steady)...)[0]
-	for _, round := range []string{"match", "final", "release"} {
+	for _, round := range []string{"match", "final", "deal", "rank.2.1", "release"} {
 		advanceTo(t, round, s.readers(restarted)...)
 	}
 	got := s.finish(s.readers(restarted)...)[0]

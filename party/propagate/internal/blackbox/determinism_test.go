@@ -137,24 +137,25 @@ func TestLogsWithAlertsArePinned(t *testing.T) {
 	digests := map[uint8]string{
 		3: "f5792c3717f877f2bf33eb561c63bdb38c07deb193f022c17bbe540b609b7743",
 		4: "23ca0d92b1499feb3f76b5c3d8ee91239a140a5ec75e2eced7d834cd84813f69",
+		5: "913d3da08fd8fb333eff6fd542606391809cadf6fdd03ff51f12b7417638265b",
 	}
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	forEachOwnKeyVersion(t, func(t *testing.T, version uint8) {
+	for version := uint8(schema.ManifestVersion3); schema.VersionFeatures(version).OwnKey; version++ {
 		for _, processors := range []int{1, 5} {
 			runtime.GOMAXPROCS(processors)
 			s := alertRing(t, version)
 			if got := logDigest(s.reference(t, s.configs).Log); got != digests[version] {
-				t.Errorf("with %d processors, the digest of the log is %s", processors, got)
+				t.Errorf("version %d, %d processors: the digest of the log is %s", version, processors, got)
 			}
 		}
-	})
+	}
 }
 
 // TestTwinsAndSchedulesWithAlerts is like TestTwins and TestSchedules, for a whole session of
-// protocol 7.
+// protocol 8.
 func TestTwinsAndSchedulesWithAlerts(t *testing.T) {
 	long.Test(t)
-	s := alertRing(t, schema.ManifestVersion4)
+	s := alertRing(t, schema.ManifestVersion5)
 	ref := s.reference(t, s.configs)
 	for seed := range uint64(long.Count(6)) {
 		if err := errors.Join(ref.Twins(seed), ref.Schedule(seed)); err != nil {
@@ -163,13 +164,14 @@ func TestTwinsAndSchedulesWithAlerts(t *testing.T) {
 	}
 }
 
-// Bob crashes and restarts before and after each of his operations in the rounds that protocol 7
-// adds or changes. The log and his result must be those of a session without faults.
-func TestCrashesInRoundsOfProtocol7(t *testing.T) {
+// Bob crashes and restarts before and after each of his operations in the rounds that protocols 7 and
+// 8 add or change. The log and his result must be those of a session without faults.
+func TestCrashesInRoundsOfProtocols7And8(t *testing.T) {
 	long.Test(t)
 	const bob = 1
-	rounds := []string{"commit", "challenge", "respond", "check", "rescale", "mask", "masked"}
-	s := alertRing(t, schema.ManifestVersion4)
+	rounds := []string{"commit", "challenge", "respond", "check", "rescale", "mask", "masked",
+		"deal", "rank.1.1", "rank.1.5", "rank.1.6"}
+	s := alertRing(t, schema.ManifestVersion5)
 	ref, log := s.reference(t, s.configs), s.log(t)
 	readers := s.readers(log)
 	seen, crashed := make(map[partytest.Step]bool), make(map[string]bool)

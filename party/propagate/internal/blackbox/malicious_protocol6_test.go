@@ -52,9 +52,9 @@ func TestLiesInProtocol6(t *testing.T) {
 	testLies(t, schema.ManifestVersion3)
 }
 
-func TestLiesInProtocol7(t *testing.T) {
+func TestLiesInProtocol8(t *testing.T) {
 	long.Test(t)
-	testLies(t, schema.ManifestVersion4)
+	testLies(t, schema.ManifestVersion5)
 }
 
 // testLies has the second bank corrupt each kind of message introduced in protocol 6. The listed
@@ -63,6 +63,10 @@ func testLies(t *testing.T, version uint8) {
 	const all, malicious = party.Everybody, "bank01"
 	s := newSeededSession(t, version, randomLedgers(t, 3, 8, false), nil)
 	empty, beforeMask := s.log(t), s.until("mask")
+	opening := "flags.1"
+	if schema.VersionFeatures(version).Ranks {
+		opening = "rank.1.6"
+	}
 	for _, test := range []struct {
 		log     *partytest.Log
 		round   string
@@ -85,8 +89,8 @@ func testLies(t *testing.T, version uint8) {
 		{beforeMask, "deal", 0, flipped, party.VerdictUnfit, 3},
 		{beforeMask, "add.0", 2, twice, party.VerdictBlame, 2},
 		{beforeMask, "add.25", 0, flipped, party.VerdictUnfit, 3},
-		{beforeMask, "flags.1", all, flipped, party.VerdictUnfit, 3},
-		{beforeMask, "flags.2", all, twice, party.VerdictBlame, 3},
+		{beforeMask, opening, all, flipped, party.VerdictUnfit, 3},
+		{beforeMask, opening, all, twice, party.VerdictBlame, 3},
 		{beforeMask, "release", all, flipped, party.VerdictUnfit, 0},
 		{beforeMask, "release", all, twice, party.VerdictDone, 0}, // the others finish without the sender
 	} {
@@ -126,7 +130,7 @@ func testNoFlagsWithoutAnHonestBank(t *testing.T, version uint8) {
 		t.Fatal(err)
 	}
 	errs := runErrors(readers[0], readers[1])
-	if party.Culprit(errs[0]) != "bank01" || readers[0].Machine.Name() != "flags.1" {
+	if party.Culprit(errs[0]) != "bank01" || readers[0].Machine.Name() != searchRound(version, 1) {
 		t.Errorf("the first bank has come to %s: %v", readers[0].Machine.Name(), errs[0])
 	}
 }
@@ -377,7 +381,7 @@ func TestFalseMaskSpoilsAlerts(t *testing.T) {
 	for i := range 19 {
 		banks[0].accounts += fmt.Sprintf("a%02d,0\n", i)
 	}
-	s := newSeededSession(t, schema.ManifestVersion4, readBooks(t, protocol5(), banks), nil)
+	s := newSeededSession(t, schema.ManifestVersion5, readBooks(t, protocol5(), banks), nil)
 	log, key := s.untilScores()
 	var residues *modular.Vector
 	record := tamper("mask", party.Everybody, func(data []byte) []byte {

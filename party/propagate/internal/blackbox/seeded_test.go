@@ -74,11 +74,13 @@ func newSeededSession(t *testing.T, version uint8, ledgers []*ledger.Ledger,
 	return s
 }
 
-// forEachOwnKeyVersion runs test for each version whose sessions generate their own key. A
-// sample has only the newest version.
+// forEachOwnKeyVersion runs test for the oldest and the newest version whose sessions generate
+// their own key. Version 4 has the first one's alerts, and the other's remaining rounds. A sample has
+// only the newest version.
 func forEachOwnKeyVersion(t *testing.T, test func(t *testing.T, version uint8)) {
 	for version := uint8(schema.ManifestVersion3); schema.VersionFeatures(version).OwnKey; version++ {
-		if long.Sampled() && schema.VersionFeatures(version+1).OwnKey {
+		isNewest := !schema.VersionFeatures(version + 1).OwnKey
+		if !isNewest && (long.Sampled() || version != schema.ManifestVersion3) {
 			continue
 		}
 		t.Run(fmt.Sprint("version ", version), func(t *testing.T) { test(t, version) })
