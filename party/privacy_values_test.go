@@ -431,6 +431,9 @@ func TestBitsAreSharedWithFullDegree(t *testing.T) {
 			if !slices.Contains([]string{"deal", "add", "rank"}, u.kind()) || len(u.sent[u.bank]) == 0 {
 				continue
 			}
+			if len(u.sent[(u.bank+r.banks-1)%r.banks]) == 32 { // a whole share is as short as a seed
+				continue
+			}
 			if draws, _ := r.draws(u, u.sent); len(draws[0].values) != r.threshold {
 				t.Fatalf("%v: got %d seeds, want %d", u, len(draws[0].values), r.threshold)
 			}

@@ -54,7 +54,8 @@ func must[T any](value T, err error) T {
 
 // eachFixture calls f for the key generation and propagation sessions of every protocol version in
 // package schema, so new versions and rounds are covered automatically. By default, only the latest
-// version is tested.
+// version is tested. Version 4 never is, since it has the alerts of version 3 and the other rounds of
+// version 5.
 func eachFixture(t *testing.T, members int, f func(*testing.T, *fixture)) {
 	roster, identities, err := partytest.Identities([]string{"alice", "bob", "charlie", "dave", "erin"}[:members]...)
 	if err != nil {
@@ -62,7 +63,8 @@ func eachFixture(t *testing.T, members int, f func(*testing.T, *fixture)) {
 	}
 	for version := uint8(1); schema.VersionFeatures(version).Protocol != 0; version++ {
 		features := schema.VersionFeatures(version)
-		if long.Sampled() && schema.VersionFeatures(version+1).Protocol != 0 {
+		isLatest := schema.VersionFeatures(version+1).Protocol == 0
+		if version == schema.ManifestVersion4 || (long.Sampled() && !isLatest) {
 			continue
 		}
 		try := func(name string, s *fixture) {
