@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/folders"
@@ -21,13 +22,15 @@ import (
 type training struct {
 	Suspects int            `json:"suspects"`
 	Quality  *learn.Quality `json:"quality,omitempty"` // nil if the bank has too few accounts to train a model
+	silent   bool           // hiding the suspects has left only scores of 0 to send
 }
 
 // models holds the outcome of --learn by bank. It is nil without that flag.
 type models map[string]training
 
-// trainAll replaces the initial scores of the folders that the conversion r wrote to stage.
-func trainAll(ctx context.Context, u *ui.UI, stage string, r *convert.Result) (models, error) {
+// trainAll replaces the initial scores of the folders that the conversion r wrote to stage. If hide
+// is set, the suspects' score of 1 becomes private.
+func trainAll(ctx context.Context, u *ui.UI, stage string, r *convert.Result, hide bool) (models, error) {
 	if list := r.ScoreList; list.HasScores {
 		return nil, fmt.Errorf("%s: --learn needs a list of suspects, but the column %s has scores: omit --learn, "+
 			"or list only the suspects' ids, or mark them with 1 in a column named suspect; nothing was written",
@@ -36,24 +39,25 @@ func trainAll(ctx context.Context, u *ui.UI, stage string, r *convert.Result) (m
 	trained := make(models)
 	for _, f := range r.Folders {
 		debug.FreeOSMemory() // the previous step's garbage would add to this bank's peak
-		quality, err := train(ctx, u, filepath.Join(stage, f.Bank), f)
+		t, err := train(ctx, u, filepath.Join(stage, f.Bank), f, hide)
 		if err != nil {
 			return nil, fmt.Errorf("train the model of %s: %w; nothing was written", f.Bank, err)
 		}
-		trained[f.Bank] = training{len(f.Suspects), quality}
+		trained[f.Bank] = t
 	}
 	return trained, nil
 }
 
 // train trains a model on f's suspects, and writes its scores and reasons to f's folder, dir. If
-// the bank has too few suspects or other accounts, it changes nothing and returns a nil quality.
-func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.Quality, error) {
-	if !hasEnoughSuspects(f) { // saves reading the payments again
-		return nil, nil
+// the bank has too few suspects or other accounts, it only hides the suspects, if hide is set.
+func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder, hide bool) (training, error) {
+	t := training{Suspects: len(f.Suspects)}
+	if t.Suspects == 0 || (!hide && !hasEnoughSuspects(f)) { // saves reading the payments again
+		return t, nil
 	}
 	input, features, err := folders.Features(ctx, u, dir, f.Bank)
 	if err != nil {
-		return nil, err
+		return t, err
 	}
 	// The pipeline trains on reported accounts. These labels stay in memory, since a suspect has no
 	// outcome yet.
@@ -63,23 +67,44 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder) (*learn.
 	}
 	history, err := learn.NewHistory([]learn.Month{{Features: features, Labels: labels}})
 	if err != nil {
-		return nil, err
+		return t, err
 	}
-	// The seed is that of riskprop learn. The suspects keep their 1, since the user listed them.
-	pipeline := learn.Pipeline{Seed: 1, Judge: true, ShowReports: true, Progress: u.ShowSteps}
+	// The seed is that of riskprop learn.
+	pipeline := learn.Pipeline{Seed: 1, Judge: true, Fallback: hide, ShowReports: !hide, Progress: u.ShowSteps}
 	scoring, err := pipeline.Run(ctx, history)
 	if errors.Is(err, learn.ErrTooFew) {
-		return nil, nil
+		return t, nil
 	} else if err != nil {
-		return nil, err
+		return t, err
+	}
+	if scoring.Model == nil {
+		hideOnes(scoring.Sent)
+		t.silent = slices.Max(scoring.Sent) == 0
 	}
 	accounts, reasons, err := scoring.Files(input.Accounts)
 	if err != nil {
-		return nil, err
+		return t, err
 	}
-	files := append(folders.WeakModelFiles("", scoring.Model.Quality),
-		disk.File{Path: store.ReasonsFile, Data: reasons}, disk.File{Path: store.AccountsFile, Data: accounts})
-	return new(scoring.Model.Quality), disk.Output{Dir: dir, Private: true}.Write(files...)
+	var files []disk.File
+	if scoring.Model != nil {
+		t.Quality = new(scoring.Model.Quality)
+		files = append(folders.WeakModelFiles("", *t.Quality), disk.File{Path: store.ReasonsFile, Data: reasons})
+	}
+	files = append(files, disk.File{Path: store.AccountsFile, Data: accounts})
+	return t, disk.Output{Dir: dir, Private: true}.Write(files...)
+}
+
+// hideOnes replaces each 1 in scores with the median of the others, or with 0 if there are none.
+func hideOnes(scores []float64) {
+	sorted, typical := slices.Sorted(slices.Values(scores)), 0.0
+	if others, _ := slices.BinarySearch(sorted, 1); others > 0 {
+		typical = sorted[(others-1)/2]
+	}
+	for i, score := range scores {
+		if score == 1 {
+			scores[i] = typical
+		}
+	}
 }
 
 // count returns the number of banks that have a model.
@@ -96,6 +121,10 @@ func (m models) count() (n int) {
 func (m models) report(u *ui.UI, list []convert.Folder) {
 	var tooFew []string
 	for _, f := range list {
+		if m[f.Bank].silent {
+			u.Warn("%s sends only scores of 0, so it has no risk to propagate: it has no model, and its suspects "+
+				"are hidden; --no-hide-reports sends their 1, from which other banks can infer them", f.Bank)
+		}
 		quality := m[f.Bank].Quality
 		if quality == nil {
 			tooFew = append(tooFew, fmt.Sprintf("%s (%s)", f.Bank, human.Count(len(f.Suspects), "suspect")))

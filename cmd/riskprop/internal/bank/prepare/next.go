@@ -24,7 +24,7 @@ const exampleBank = "mybank"
 // nextCommand returns the command line to suggest for converting o.Files with the draft mapping.
 func (o Options) nextCommand(draft string) string {
 	next := Options{Map: "mapping.yaml", Bank: o.Bank, Scores: o.Scores, ScoreColumn: o.ScoreColumn, Learn: o.Learn,
-		Files: o.Files}
+		ShowReports: o.ShowReports, Files: o.Files}
 	if hasStatements(draft) {
 		next.Bank = cmp.Or(o.Bank, exampleBank)
 	}
@@ -54,6 +54,9 @@ func (o Options) commandLine(out string) string {
 	}
 	if o.Learn {
 		words = append(words, "--learn")
+	}
+	if o.ShowReports {
+		words = append(words, "--no-hide-reports")
 	}
 	words = append(words, "--days --out", out)
 	for _, path := range o.Files {

@@ -36,6 +36,7 @@ type Options struct {
 	Scores      []string     `placeholder:"FILE" sep:"none" help:"Where the risk starts: a table of accounts with a score from 0 to 1, or a list of suspects' ids."`
 	ScoreColumn []string     `placeholder:"NAME" sep:"none" help:"The column of --scores that marks the suspects or has the scores, or none if every listed account is a suspect. NAME=VALUE,... chooses the rows that count, and can be given as well."`
 	Learn       bool         `help:"With a list of suspects in --scores: train each bank's model on its suspects, and give the other accounts the model's scores."`
+	ShowReports bool         `name:"no-hide-reports" help:"With --learn and --bank: send the suspects' score 1 instead of keeping it in the bank as private_score. Other banks can then infer who is a suspect."`
 	Days        bool         `help:"Aggregate payments by day instead of by period. Adds the columns day and count for learn, and date for the report."`
 	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes, time zone and currency from an invitation, as monthly does."`
 	Month       string       `and:"month" placeholder:"2026-11" help:"With --invitation: the month to prepare. Replaces time.start and time.end."`
@@ -61,6 +62,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	}
 	if o.Learn && o.Scores == nil {
 		return errors.New("--learn needs suspects to train on: list their ids in a file, and add --scores FILE")
+	}
+	if o.ShowReports && (!o.Learn || o.Bank == "") {
+		return errors.New("--no-hide-reports needs --learn and --bank: without them, suspects are never hidden")
 	}
 	if o.ScoreColumn != nil && o.Scores == nil {
 		return errors.New("--score-column needs a list: add --scores FILE")
@@ -110,7 +114,7 @@ func (o Options) write(ctx context.Context, u *ui.UI, files []string) error {
 	}
 	var trained models
 	if o.Learn {
-		if trained, err = trainAll(ctx, u, stage, result); err != nil {
+		if trained, err = trainAll(ctx, u, stage, result, o.hidesSuspects()); err != nil {
 			return err
 		}
 	}
@@ -119,6 +123,10 @@ func (o Options) write(ctx context.Context, u *ui.UI, files []string) error {
 	}
 	return o.report(u, result, trained)
 }
+
+// hidesSuspects reports whether the suspects' score of 1 stays in the bank. A user without --bank
+// holds all banks' data, so there is nobody to hide it from.
+func (o Options) hidesSuspects() bool { return o.Learn && o.Bank != "" && !o.ShowReports }
 
 // formatMismatch matches error messages that a wrong decimal mark or date layout in the mapping can
 // cause.

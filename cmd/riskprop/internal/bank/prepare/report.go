@@ -49,6 +49,9 @@ func (o Options) report(u *ui.UI, r *convert.Result, trained models) error {
 	} else if slices.ContainsFunc(r.Folders, hasEnoughSuspects) && !splitsSuspects(r) {
 		u.Say("To find accounts that behave like the suspects too, prepare again with --learn.")
 	}
+	if o.hidesSuspects() && r.Suspects() > 0 {
+		u.Say("The suspects' score of 1 is stored in private_score and stays in the bank.")
+	}
 	u.Say("Wrote %s. To inspect it: riskprop check --data %s",
 		dir, human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
 	reportNext(u, dir, r, o.Bank == "")
