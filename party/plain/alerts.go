@@ -1,11 +1,13 @@
 package plain
 
 import (
+	"cmp"
 	"math"
 
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 
@@ -13,16 +15,19 @@ import (
 // their joint scores in r.Scores, and all other accounts get their local scores. Ties go to the
 // lower account index, whereas the encrypted protocol breaks them at random.
 func (r *Result) keepAlerts(l *ledger.Ledger, values []float64, o Options) {
-	numbers := make([]uint64, len(l.Accounts))
+	keys, order := make([]uint64, len(l.Accounts)), make([]int, len(l.Accounts))
 	for i, a := range l.Accounts {
 		base, slope := l.Rules.AlertScale(a)
-		numbers[i] = uint64(math.Ldexp(max(base+float64(slope*values[i]), 0), ladder.Fraction))
+		keys[i] = uint64(math.Ldexp(max(base+float64(slope*values[i]), 0), ladder.Fraction-ladder.LowestBit))
+		order[i] = i
 	}
-	budget := schema.PropagateManifest{AlertShare: fixed.Millionths(o.AlertShare)}.Budget(len(numbers))
-	alerts, ranges := ladder.Select(numbers, budget, l.Rules.AlertBits()+ladder.Fraction)
+	parallel.Sort(order, func(a, b int) int { return cmp.Or(cmp.Compare(keys[b], keys[a]), a-b) })
+	budget := schema.PropagateManifest{AlertShare: fixed.Millionths(o.AlertShare)}.Budget(len(keys))
 	scores := Closed(l.Without(r.Dropped), o)
-	for _, i := range alerts {
-		scores[i] = r.Scores[i]
+	for _, i := range order[:budget] {
+		if keys[i] > 0 { // the encrypted protocol cannot tell a smaller value from 0
+			scores[i] = r.Scores[i]
+		}
 	}
-	r.Scores, r.Ranges = scores, ranges
+	r.Scores, r.Keys = scores, keys
 }

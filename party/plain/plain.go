@@ -29,7 +29,6 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
-	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 	"riskprop/schema"
@@ -42,10 +41,9 @@ type Result struct {
 	Dropped  []int          // ascending ledger indexes of the incoming edges removed by matching
 	Matching ledger.Matching
 
-	// Ranges holds the bounds that alert selection reveals to the bank for each account's alert
-	// value (see [ledger.Rules.AlertScale]). The unit is 2^-[ladder.Fraction]. Ranges is nil unless
-	// Options.AlertShare is set.
-	Ranges []ladder.Range
+	// Keys holds each account's alert value (see [ledger.Rules.AlertScale]) without the bits that do
+	// not affect its rank, so in units of 2^-20. Keys is nil unless Options.AlertShare is set.
+	Keys []uint64
 }
 
 // Propagate returns one result per ledger, in order, after the given number of periods. The ledgers
@@ -66,7 +64,7 @@ type Options struct {
 	OpenShare float64 // fraction of each bank's accounts that get a joint score, or 0 for all; see [Select]
 
 	// AlertShare is the maximum fraction of each bank's accounts that get a joint score, or 0 for
-	// no limit. As in protocol 6, the highest-ranked accounts (the alerts) are chosen. AlertShare
+	// no limit. As in protocol 8, the highest-ranked accounts (the alerts) are chosen. AlertShare
 	// must not be combined with Noise or OpenShare.
 	AlertShare float64
 }

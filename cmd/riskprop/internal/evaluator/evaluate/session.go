@@ -3,14 +3,17 @@ package evaluate
 import (
 	"cmp"
 	"math"
+	"math/rand/v2"
 	"slices"
 
 	"gonum.org/v1/gonum/stat"
 
 	"riskprop/cmd/riskprop/internal/engine/infer"
+	"riskprop/crypto/fixed"
 	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
+	"riskprop/schema"
 )
 
 // session is a simulated joint propagation. The largest bank is "curious": it tries to infer the
@@ -82,13 +85,13 @@ func (s *session) bounds() (bounds []infer.Bound) {
 	l, r := s.ledgers[s.curious], s.results[s.curious]
 	matched := l.Without(r.Dropped)
 	private, hubs := plain.Private(matched, s.options), matched.Hubs()
-	for i, known := range r.Ranges {
+	for i, known := range keyBounds(r.Keys, s.options) {
 		base, slope := l.Rules.AlertScale(l.Accounts[i])
 		slope = hubs.Damp(i, slope)
 		if private != nil {
 			base += slope * private[i]
 		}
-		value := func(z uint64) float64 { return (math.Ldexp(float64(z), -ladder.Fraction) - base) / slope }
+		value := func(key float64) float64 { return (math.Ldexp(key, ladder.LowestBit-ladder.Fraction) - base) / slope }
 		// Accounts that the bank has reported are excluded from alert selection, so they have no
 		// upper bound.
 		b := infer.Bound{High: math.Inf(1)}
@@ -96,6 +99,36 @@ func (s *session) bounds() (bounds []infer.Bound) {
 			b = infer.Bound{Low: value(known.Low), High: value(known.High)}
 		}
 		bounds = append(bounds, b)
+	}
+	return bounds
+}
+
+// keyBounds simulates the ranking of a bank's keys, and returns the interval in which the bank can
+// place each. The bank knows which accounts lie above and below each pivot, and can estimate the
+// key of an unreleased pivot from its rank. It is given that key, so that disclosure is not
+// understated.
+func keyBounds(keys []uint64, o plain.Options) []infer.Bound {
+	bounds := slices.Repeat([]infer.Bound{{High: math.MaxUint64}}, len(keys))
+	exact := func(a int) infer.Bound { return infer.Bound{Low: float64(keys[a]), High: float64(keys[a] + 1)} }
+	order := rand.New(rand.NewPCG(o.Seed, 0)).Perm(len(keys))
+	budget := schema.PropagateManifest{AlertShare: fixed.Millionths(o.AlertShare)}.Budget(len(keys))
+	r := ladder.NewRanking(len(keys), budget)
+	for !r.Done() {
+		positions, at := r.Question()
+		pivot := order[at]
+		bounds[pivot] = exact(pivot)
+		r, _ = r.Next(func(i int) bool { // a ranking that reaches its limit is done
+			a := order[positions[i]]
+			if cmp.Or(cmp.Compare(keys[a], keys[pivot]), pivot-a) > 0 {
+				bounds[a].Low = max(bounds[a].Low, bounds[pivot].Low)
+				return true
+			}
+			bounds[a].High = min(bounds[a].High, bounds[pivot].High)
+			return false
+		})
+	}
+	for _, position := range r.Chosen {
+		bounds[order[position]] = exact(order[position])
 	}
 	return bounds
 }

@@ -185,6 +185,31 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
+// The ranking puts every closed account at or below the cut-off. It also gives those near the
+// cut-off a lower bound, and many others a lower ceiling, depending on the shuffle.
+func TestBoundsFromRanking(t *testing.T) {
+	const accounts, budget, shuffles = 1000, 20, 50
+	keys := make([]uint64, accounts)
+	for i := range keys {
+		keys[i] = uint64(i / 2) // with ties
+	}
+	cutOff := float64(keys[accounts-budget])
+	floors, ceilings := 0, 0
+	for seed := range uint64(shuffles) {
+		for i, b := range keyBounds(keys, plain.Options{AlertShare: 0.02, Seed: seed}) {
+			key, isClosed := float64(keys[i]), i < accounts-budget
+			if key < b.Low || key >= b.High || (isClosed && b.High > cutOff+1) || (!isClosed && b.High != b.Low+1) {
+				t.Fatalf("seed %d: account %d has the key %v and the bounds %v", seed, i, key, b)
+			}
+			floors += count(isClosed && b.Low > 0)
+			ceilings += count(b.High < cutOff)
+		}
+	}
+	if floors < shuffles*budget/2 || ceilings < shuffles*accounts/2 {
+		t.Errorf("%d floors and %d ceilings in %d shuffles", floors, ceilings, shuffles)
+	}
+}
+
 // Noise does not hide which accounts are reported, but opening very few scores does.
 func TestReportsDisclosed(t *testing.T) {
 	long.Test(t)
