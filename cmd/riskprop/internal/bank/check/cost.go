@@ -27,8 +27,9 @@ type runCost struct {
 	// Written includes Key and Comparison.
 	Key     int `json:"key_bytes"`     // mean bytes written for key generation
 	KeyHigh int `json:"key_bytes_p99"` // 99th percentile of the bytes written for key generation
-	// Comparison counts the bytes written for the secure comparison that selects the alerts.
-	Comparison int `json:"comparison_bytes,omitempty"`
+	// Comparison is the mean bytes written for the secure comparison that selects the alerts.
+	Comparison     int `json:"comparison_bytes,omitempty"`
+	comparisonHigh int // bytes that a quota should allow for the comparison
 }
 
 // accountsBefore sums the account counts of the n members that precede this bank, treating the
@@ -96,7 +97,8 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		read += threshold * (packed(f.Accounts+others) + packed(f.Accounts))
 	}
 	key, keyHigh := cost.Key(t.Keygen(), banks)
-	comparison, shares := cost.Comparison(t.PropagateManifest, banks, (f.Accounts+others)/banks)
+	comparison, shares := cost.Comparison(t.PropagateManifest, banks, (f.Accounts+others)/banks, cost.MeanPasses)
+	comparisonHigh, _ := cost.Comparison(t.PropagateManifest, banks, (f.Accounts+others)/banks, cost.QuotaPasses)
 	seconds := f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000
 	return runCost{
 		Written: int64(both + t.Iterations()*f.sent*ciphertext + written*residue + key + comparison),
@@ -108,7 +110,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 		Disk:    cost.Disk(f.scoreMessages(), shared, keyBits),
 		CPU:     seconds + float64(key)*cost.KeySeconds + float64(comparison)*cost.ComparisonSeconds,
 
-		Key: key, KeyHigh: keyHigh, Comparison: comparison,
+		Key: key, KeyHigh: keyHigh, Comparison: comparison, comparisonHigh: comparisonHigh,
 	}
 }
 
@@ -127,7 +129,7 @@ func (f *facts) scoreMessages() []int {
 // warnings returns a warning if key generation and comparison together may write more than the
 // default quota, and more than twice as much as the rest of the run.
 func (c runCost) warnings() []string {
-	most := int64(c.KeyHigh + c.Comparison)
+	most := int64(c.KeyHigh + c.comparisonHigh)
 	if most <= max(1e9, 2*(c.Written-int64(c.Key+c.Comparison))) {
 		return nil
 	}

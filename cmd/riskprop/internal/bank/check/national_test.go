@@ -47,10 +47,10 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		shares []float64
 		quota  float64
 	}{
-		{[]float64{0.2, 0.2, 0.2, 0.2, 0.2}, 75e9},
-		{[]float64{0.4, 0.15, 0.15, 0.15, 0.15}, 135e9},
-		{[]float64{0.4, 0.35, 0.1, 0.1, 0.05}, 120e9},
-		{[]float64{0.5, 0.47, 0.01, 0.01, 0.01}, 120e9},
+		{[]float64{0.2, 0.2, 0.2, 0.2, 0.2}, 95e9},
+		{[]float64{0.4, 0.15, 0.15, 0.15, 0.15}, 155e9},
+		{[]float64{0.4, 0.35, 0.1, 0.1, 0.05}, 140e9},
+		{[]float64{0.5, 0.47, 0.01, 0.01, 0.01}, 140e9},
 	} {
 		f, shared := nationalBank(c.shares), 0
 		within := func(name string, need, limit int) {
@@ -72,7 +72,7 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		written := float64(f.cost(terms{PropagateManifest: manifest, members: members},
 			config.DefaultKeyBits).Written)
 		own := f.cost(terms{PropagateManifest: alerts, members: members}, config.DefaultKeyBits)
-		within("quota", int(own.Written)+own.KeyHigh, int(0.8*c.quota))
+		within("quota", int(own.Written)+own.KeyHigh+own.comparisonHigh-own.Comparison, int(0.8*c.quota))
 		page := schema.Head{Kind: schema.Page, Parts: make([]schema.Ref, schema.PerPage)}
 		for i := range page.Parts {
 			page.Parts[i] = schema.Ref{To: "a-name-of-the-greatest-length-32", Size: schema.MaxRecord}

@@ -52,6 +52,10 @@ func (f *facts) sayCost(u *ui.UI, t terms) {
 		human.Size(f.Cost.Written), human.Size(f.Cost.Read), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
 	u.Say("That includes generating the session's key: %s written on average, and over %s in one run in 100.",
 		human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
+	if f.Cost.Comparison > 0 {
+		u.Say("It also includes finding the alerts: %s written on average. Allow %s in the quota, since it varies.",
+			human.Size(int64(f.Cost.Comparison)), human.Size(int64(f.Cost.comparisonHigh)))
+	}
 	u.Say("Key generation accounts for %s of the data read, on average.", human.Size(int64(f.Cost.KeyRead)))
 	if f.Cost.Disk > 0 {
 		u.Say("Allow %s of free disk space in the state folder for prefetching. With less, a run takes longer.",

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -13,7 +14,9 @@ import (
 	"riskprop/bus/archive"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/engine/cost"
+	"riskprop/crypto/ladder"
 	"riskprop/exampledata"
+	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -66,10 +69,41 @@ func unequalBanks(t *testing.T, rules ledger.Rules, periods int) []*ledger.Ledge
 type traffic struct {
 	written, read map[string]float64
 	batches       int // number of batches of candidates that the key search tested
+	outcomes      int // bytes of shares that a bank broadcasts in the rank rounds
+}
+
+// rankingLuck returns the bytes that a bank writes and reads beyond the mean estimate, given the
+// bytes of outcomes that it has broadcast. These tell the number of comparisons, with padding.
+func rankingLuck(m schema.PropagateManifest, banks, accounts, outcomes int) (written, read int) {
+	passes := float64(8*outcomes) / float64(ladder.Sharing{Parties: banks}.Planes()*accounts)
+	written, read = cost.Comparison(m, banks, accounts/banks, passes)
+	meanWritten, meanRead := cost.Comparison(m, banks, accounts/banks, cost.MeanPasses)
+	return written - meanWritten, read - meanRead
+}
+
+func isAddOrRank(round string) bool {
+	return strings.HasPrefix(round, "add.") || strings.HasPrefix(round, "rank.")
+}
+
+// shareMessages returns the messages of an add or rank round. Parties accept no other sizes.
+func shareMessages(plan party.Plan) []party.Message {
+	if !isAddOrRank(plan.Name) {
+		return nil
+	}
+	return plan.Messages
+}
+
+// outcomeBytes returns the size of the shares that each bank broadcasts if plan is a rank round.
+func outcomeBytes(plan party.Plan) int {
+	if messages := shareMessages(plan); messages != nil && messages[0].To == party.Everybody {
+		return messages[0].Width * messages[0].Max
+	}
+	return 0
 }
 
 // measureTraffic runs a session and returns the propagation and key generation traffic separately.
-// It omits heads and the propagation's sealing key exchange, which do not grow with the data.
+// It omits heads and the propagation's sealing key exchange, which do not grow with the data. For
+// the same reason, it omits the encoding of the many small messages in the add and rank rounds.
 func measureTraffic(t *testing.T, m schema.PropagateManifest, ledgers []*ledger.Ledger) (run, key traffic) {
 	var banks []string
 	for _, l := range ledgers {
@@ -100,6 +134,15 @@ func measureTraffic(t *testing.T, m schema.PropagateManifest, ledgers []*ledger.
 	key = traffic{written: make(map[string]float64), read: make(map[string]float64)}
 	for _, round := range rounds {
 		key.batches = max(key.batches, round.Plan.Attempt)
+		run.outcomes += outcomeBytes(round.Plan)
+		for _, message := range shareMessages(round.Plan) {
+			run.written[banks[message.From]] += float64(message.Width * message.Max)
+			for to, bank := range banks {
+				if message.To == to || message.To == party.Everybody {
+					run.read[bank] += float64(message.Width * message.Max)
+				}
+			}
+		}
 	}
 	log, err := archive.Open(path, func(r bus.Record) error {
 		slot, err := schema.ParseSubject(r.Subject)
@@ -110,7 +153,7 @@ func measureTraffic(t *testing.T, m schema.PropagateManifest, ledgers []*ledger.
 		switch round := rounds[slot.Round]; {
 		case round.Plan.Phase == schema.Keygen:
 			sum = key
-		case round.Name == "seal-keys" || round.Name == "seal-secrets":
+		case round.Name == "seal-keys" || round.Name == "seal-secrets" || isAddOrRank(round.Name):
 			return nil
 		}
 		head, err := schema.DecodeHead(r.Data)
@@ -154,6 +197,7 @@ func TestTrafficOfUnequalBanks(t *testing.T) {
 			ledgers := unequalBanks(t, propagate.Rules(m).WithHubLimit(c.HubLimit), c.periods)
 			run, key := measureTraffic(t, m, ledgers)
 			terms := terms{PropagateManifest: m, members: exampledata.BankNames(len(ledgers))}
+			moreWritten, moreRead := rankingLuck(m, len(ledgers), 1000, run.outcomes)
 			for _, l := range ledgers {
 				near := func(what string, estimated int, measured, tolerance float64) {
 					if !(math.Abs(float64(estimated)/measured-1) <= tolerance) {
@@ -161,8 +205,8 @@ func TestTrafficOfUnequalBanks(t *testing.T) {
 					}
 				}
 				got := factsOf(l, terms).cost(terms, c.KeyBits)
-				near("written", int(got.Written)-got.Key, run.written[l.Bank], 0.1)
-				near("read", int(got.Read)-got.KeyRead, run.read[l.Bank], 0.1)
+				near("written", int(got.Written)-got.Key+moreWritten, run.written[l.Bank], 0.1)
+				near("read", int(got.Read)-got.KeyRead+moreRead, run.read[l.Bank], 0.1)
 				near("read for the key", cost.KeyRead(int(key.written[ledgers[0].Bank])), key.read[l.Bank], 0.2)
 			}
 		})

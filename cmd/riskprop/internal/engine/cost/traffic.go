@@ -1,6 +1,8 @@
 package cost
 
 import (
+	"math/bits"
+
 	"riskprop/crypto/biprime"
 	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
@@ -11,10 +13,11 @@ import (
 const (
 	// KeyRounds and AlertRounds are the approximate numbers of rounds that a 2048-bit key and the
 	// comparison add to a session, as listed by the status command. Rounds completed by votes count
-	// twice.
-	KeyRounds, AlertRounds = 40, 113
-	// flagRounds is the typical number of "flags" rounds; the actual number is data-dependent.
-	flagRounds = 20
+	// twice. With flow, the comparison takes 33, and 7 for each of a large ranking's 30 or so steps.
+	KeyRounds, AlertRounds = 40, 33 + 7*30
+	// MeanPasses is the mean number of comparisons per account in a ranking that chooses 2 %. Quotas
+	// allow for QuotaPasses, which fewer than one ranking in 100 exceeds.
+	MeanPasses, QuotaPasses = 2.1, 6.0
 	// KeySeconds and ComparisonSeconds are the CPU seconds per byte written during key generation
 	// and comparison, measured with "bench --processes --alert-share 0.02 --banks 9".
 	KeySeconds, ComparisonSeconds = 5e-8, 2e-8
@@ -58,22 +61,19 @@ func KeyRead(written int) int { return written * 6 / 5 }
 
 // Comparison estimates the bytes that the busiest of n members writes and reads in the rounds
 // "deal" to "release" (party/PROTOCOL.md, sections 4.5 and 4.6), given the average number of
-// accounts per member.
-func Comparison(m schema.PropagateManifest, n, accounts int) (written, read int) {
+// accounts per member and the number of comparisons per account. It omits the overhead of rounds.
+func Comparison(m schema.PropagateManifest, n, accounts int, passes float64) (written, read int) {
 	if m.AlertShare == 0 {
 		return 0, 0
 	}
-	t := int(m.Threshold)
-	bits := ladder.Fraction + propagate.Rules(m).AlertBits()
-	products := 0
-	for bit := range bits {
-		products += n * ladder.Products(t+1, bit)
-	}
-	planes := ladder.Sharing{Parties: n}.Planes()
-	list := planes * ladder.Size(accounts)
-	dealt := (n - t) * bits * (t + 1) * list
-	broadcast := n * (flagRounds*list + bits*planes*ladder.Size(m.Budget(accounts)))
-	return dealt + (n-t)*products*list + broadcast, dealt + min(n-t, 2*t+1)*products*list + n*broadcast
+	t, planes := int(m.Threshold), ladder.Sharing{Parties: n}.Planes()
+	valueBits, tieBits := ladder.Fraction+propagate.Rules(m).AlertBits(), bits.Len(uint(accounts))
+	list, compared := planes*ladder.Size(accounts), planes*int(passes*float64(n*accounts))/8
+	// The adder takes t products for each bit, and a comparison two for each bit of a key but one.
+	products := n*valueBits*t*list + 2*(valueBits-ladder.LowestBit+tieBits-1)*compared
+	dealt := (n - t) * (valueBits*(t+1) + tieBits) * list
+	broadcast := compared + n*valueBits*planes*ladder.Size(m.Budget(accounts))
+	return dealt + (n-t)*products + broadcast, dealt + min(n-t, 2*t+1)*products + n*broadcast
 }
 
 // Quota returns an upper estimate of the bytes that a bank writes, rounded up to a multiple of 10
@@ -87,7 +87,7 @@ func Quota(m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
 	}
 	_, key := Key(m.Keygen(), len(ledgers))
 	ciphertexts := accounts*(m.Iterations()*int(m.Periods)+len(ledgers)) + edges*(m.Iterations()+1)
-	comparison, _ := Comparison(m, len(ledgers), accounts)
+	comparison, _ := Comparison(m, len(ledgers), accounts, QuotaPasses)
 	size := int64(2*key+comparison) + int64(ciphertexts)*int64(m.KeyBits/4)
 	return (size/unit + 1) * unit
 }

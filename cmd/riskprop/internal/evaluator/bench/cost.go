@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"strings"
 	"sync"
 	"time"
 
@@ -53,6 +54,9 @@ type completion struct {
 func (r *rounds) add(process string, round cluster.Round) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if strings.HasPrefix(round.Name, "rank.") { // these mostly carry sealed shares, not broadcasts
+		round.Phase = propagate.Comparison
+	}
 	r.list = append(r.list, completion{round, process, time.Now()})
 }
 
