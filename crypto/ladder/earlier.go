@@ -184,22 +184,3 @@ func (d Descent) Misfit(numbers []uint64) int {
 // Range is the interval [Low, High) in which a number must lie, given the revealed comparison
 // results.
 type Range struct{ Low, High uint64 }
-
-// Select runs a [Descent] on plaintext numbers. It returns the chosen positions and, for each
-// number, the range that the comparisons reveal.
-func Select(numbers []uint64, budget, bits int) ([]uint32, []Range) {
-	known := slices.Repeat([]Range{{High: math.MaxUint64}}, len(numbers))
-	d := NewDescent(len(numbers), budget, bits)
-	for !d.Done() {
-		d = d.Next(func(i int) bool {
-			position := d.Candidates[i]
-			if numbers[position] < d.Threshold() {
-				known[position].High = d.Threshold()
-				return false
-			}
-			known[position].Low = d.Threshold()
-			return true
-		})
-	}
-	return d.Chosen, known
-}

@@ -97,9 +97,9 @@ func drawNumbers(random *rand.Rand, count, bits int) []uint64 {
 	return numbers
 }
 
-// The secret-shared circuit must choose the same positions as Select does on plaintext. Adding the
+// The secret-shared circuit must choose the same positions as a plaintext descent. Adding the
 // opened masks to the last additive term must recover the inputs.
-func TestCircuitEqualsSelect(t *testing.T) {
+func TestCircuitEqualsPlainDescent(t *testing.T) {
 	long.NoRace(t)
 	sharings := []ladder.Sharing{{Parties: 15, Threshold: 7}, {Parties: 16, Threshold: 1}, {Parties: 31, Threshold: 15}}
 	for n := 3; n <= 9; n++ {
@@ -119,7 +119,7 @@ func TestCircuitEqualsSelect(t *testing.T) {
 				})
 				d = d.Next(func(i int) bool { return ladder.Bit(flags, i) == 1 })
 			}
-			if want, _ := ladder.Select(numbers, budget, bits); !slices.Equal(d.Chosen, want) {
+			if want, _ := descend(numbers, budget, bits); !slices.Equal(d.Chosen, want) {
 				t.Fatalf("%+v, budget %d: chose %v, want %v", s, budget, d.Chosen, want)
 			}
 		}
@@ -195,14 +195,33 @@ func TestWrongSharesAreDetected(t *testing.T) {
 	}
 }
 
-// Select must choose the largest numbers at or above the lowest threshold. It may treat numbers as
+// descend runs a descent on plaintext numbers. It returns the chosen positions and, for each
+// number, the range that the comparisons reveal.
+func descend(numbers []uint64, budget, bits int) ([]uint32, []ladder.Range) {
+	known := slices.Repeat([]ladder.Range{{High: math.MaxUint64}}, len(numbers))
+	d := ladder.NewDescent(len(numbers), budget, bits)
+	for !d.Done() {
+		d = d.Next(func(i int) bool {
+			position := d.Candidates[i]
+			if numbers[position] < d.Threshold() {
+				known[position].High = d.Threshold()
+				return false
+			}
+			known[position].Low = d.Threshold()
+			return true
+		})
+	}
+	return d.Chosen, known
+}
+
+// A descent must choose the largest numbers at or above the lowest rung. It may treat numbers as
 // tied if they differ by less than that threshold or a relative 2^-12.
-func TestSelectTakesTheLargest(t *testing.T) {
+func TestDescentTakesTheLargest(t *testing.T) {
 	const lowest = 1 << 6
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 3))
 		numbers, budget := drawNumbers(random, 200, 10+random.IntN(39)), random.IntN(220)
-		chosen, known := ladder.Select(numbers, budget, 48)
+		chosen, known := descend(numbers, budget, 48)
 		eligible, least := 0, uint64(math.MaxUint64)
 		for _, position := range chosen {
 			least = min(least, numbers[position])
@@ -230,7 +249,7 @@ func TestMisfitMatchesRevealedRange(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		numbers, budget := drawNumbers(random, 200, 10+random.IntN(39)), random.IntN(220)
-		_, known := ladder.Select(numbers, budget, 48)
+		_, known := descend(numbers, budget, 48)
 		d := ladder.NewDescent(len(numbers), budget, 48)
 		for !d.Done() {
 			d = d.Next(func(i int) bool { return numbers[d.Candidates[i]] >= d.Threshold() })
