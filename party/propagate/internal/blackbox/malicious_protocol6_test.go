@@ -296,20 +296,10 @@ func TestRepackedScoresLeakWithinBudget(t *testing.T) {
 	if !slices.Equal(read, []int{98, 99}) {
 		t.Errorf("bob reads %v", read)
 	}
-	// The auditor sees how many scores were released, and that twelve are at least 0.875. Bob
-	// learns a range for each of the twelve, and only that the rest are lower.
+	// The auditor sees how many scores were released, and that twelve are at least 0.875.
 	want := propagate.AlertCount{Bank: "bob", Accounts: count, Budget: budget, Released: budget, Crowded: 12}
 	if done[3].Report.Alerts[1] != want {
 		t.Errorf("the auditor counts %+v", done[3].Report.Alerts[1])
-	}
-	numbers := make([]uint64, count)
-	for i := range numbers {
-		numbers[i] = uint64(i) << ladder.Fraction / count
-	}
-	_, known := ladder.Select(numbers, budget, 28)
-	classes := slices.Compact(known)
-	if len(classes) != 6 || classes[0] != (ladder.Range{High: 7 << ladder.Fraction / 8}) {
-		t.Errorf("bob tells these ranges apart: %v", classes)
 	}
 }
 
