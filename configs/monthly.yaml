@@ -1,6 +1,6 @@
 # A propagation for each month. It is a template for riskprop invite --session.
 # run-2026-q4.yaml explains the other fields.
-version: 4
+version: 5
 kind: propagate
 session: run-MONTH
 deadline: 20d after MONTH            # who waits on the 21st of the next month ends the session

@@ -2,7 +2,7 @@
 # Its scores come from riskprop monthly, or from riskprop learn --mean-score 0.01.
 # docs/disclosure.md says what each limit hides, and what it costs in detection.
 # No limit bounds what a cheating bank learns.
-version: 4
+version: 5
 kind: propagate
 session: neighbourhood-MONTH
 deadline: 20d after MONTH

@@ -1,6 +1,6 @@
 # A pilot on past months: the terms of neighbourhood.yaml, which explains them, without its
 # deadline and start_by. A month can therefore run at any time, and waits for every bank.
-version: 4
+version: 5
 kind: propagate
 session: neighbourhood-MONTH
 grace: 30m

@@ -1,6 +1,6 @@
 # A single run. All members use this very file; what it says is signed by all in the first round.
 # A session's id is never used again.
-version: 4
+version: 5
 kind: propagate
 session: run-2026-q4
 deadline: DEADLINE                   # such as 2026-12-31T18:00:00Z, or "10d after 2026-12": who waits then ends the session

@@ -21,7 +21,7 @@ func (m KeygenManifest) Fields() []Field {
 // validateKeySession checks the fields that name the key of a separate session.
 func (m PropagateManifest) validateKeySession() error {
 	if m.KeyBits > 0 || m.Threshold > 0 {
-		return errors.New("key_bits and threshold of a propagation need version: 4")
+		return errors.New("key_bits and threshold of a propagation need version: 5")
 	}
 	if err := ValidateSession(m.KeySession); err != nil {
 		return fmt.Errorf("key_session: %w", err)

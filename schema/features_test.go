@@ -12,6 +12,9 @@ func TestFeatures(t *testing.T) {
 		4: {Protocol: 7, Extended: true, Reconciles: true, PlainInitial: true, OwnKey: true, Hybrid: true,
 			TypedHeads: true, VerifiedKey: true, BoundParts: true, ConfirmsMasks: true, CapsScores: true,
 			LiteralKinds: true},
+		5: {Protocol: 8, Extended: true, Reconciles: true, PlainInitial: true, OwnKey: true, Hybrid: true,
+			TypedHeads: true, VerifiedKey: true, BoundParts: true, ConfirmsMasks: true, CapsScores: true,
+			LiteralKinds: true, Ranks: true},
 	}
 	byProtocol := make(map[int]Features)
 	for _, row := range table {
@@ -24,6 +27,17 @@ func TestFeatures(t *testing.T) {
 		want, spoken := byProtocol[n]
 		if got := ProtocolFeatures(uint8(n)); got != want || Speaks(n) != spoken {
 			t.Errorf("protocol %d has %+v, want %+v; spoken: %t", n, got, want, Speaks(n))
+		}
+	}
+}
+
+func TestCanStart(t *testing.T) {
+	for version := range 256 {
+		for _, share := range []uint32{0, 1, ShareUnit} {
+			want := version == 5 || (version == 4 && share == 0)
+			if got := (PropagateManifest{Version: uint8(version), AlertShare: share}).CanStart(); got != want {
+				t.Errorf("version %d with an alert share of %d: got %t", version, share, got)
+			}
 		}
 	}
 }

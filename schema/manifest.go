@@ -244,7 +244,7 @@ func (m PropagateManifest) Validate() error {
 	case m.MaxEdges < 1 || m.MaxEdges > MaxEdges2:
 		return fmt.Errorf("max_edges must be between 1 and 2^28, got %d", m.MaxEdges)
 	case m.MaxEdges > MaxEdges && !m.extended():
-		return fmt.Errorf("max_edges %d is above 2^27, which needs version: 4", m.MaxEdges)
+		return fmt.Errorf("max_edges %d is above 2^27, which needs version: 5", m.MaxEdges)
 	case m.WeightBits < 8 || m.WeightBits > 62:
 		return fmt.Errorf("weight_bits must be between 8 and 62, got %d", m.WeightBits)
 	case m.Deadline > MaxDeadline:
@@ -252,7 +252,7 @@ func (m PropagateManifest) Validate() error {
 	case !m.LimitDisclosure && m.MaxSingleSource != 0:
 		return fmt.Errorf("disclosure.max_single_source is %d, but must be 0 if there is no limit", m.MaxSingleSource)
 	case m.LimitUnmatched && !m.extended():
-		return errors.New("max_unmatched needs version: 4")
+		return errors.New("max_unmatched needs version: 5")
 	case m.MaxUnmatched > ShareUnit || (!m.LimitUnmatched && m.MaxUnmatched != 0):
 		return errors.New("max_unmatched must be between 0 and 1, and 0 if there is no limit")
 	}

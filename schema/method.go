@@ -72,9 +72,9 @@ func (m PropagateManifest) validateMethod() error {
 	needsVersion2 := m.Neighbourhood || m.MinAmount > 0 || m.Noise > 0 || m.OpenShare > 0
 	switch {
 	case !m.extended() && needsVersion2:
-		return errors.New("method, min_amount, noise and open_share need version: 4")
+		return errors.New("method, min_amount, noise and open_share need version: 5")
 	case m.AlertShare > 0 && !m.OwnKey():
-		return errors.New("alert_share needs version: 4")
+		return errors.New("alert_share needs version: 5")
 	case m.AlertShare > ShareUnit:
 		return errors.New("alert_share must be between 0 and 1, such as 0.02")
 	case m.AlertShare > 0 && (m.Noise > 0 || m.OpenShare > 0):

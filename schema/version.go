@@ -83,6 +83,14 @@ func (m KeygenManifest) Protocol() uint8 {
 // Protocol returns the protocol of the session, or 0 if the version is unknown.
 func (m PropagateManifest) Protocol() uint8 { return VersionFeatures(m.Version).Protocol }
 
+// CanStart reports whether a new session may have the terms of m: its key is verified, and any
+// alerts are found by ranking. Other sessions can be read, and finished by a bank that has already
+// sent its scores.
+func (m PropagateManifest) CanStart() bool {
+	f := VersionFeatures(m.Version)
+	return f.VerifiedKey && (f.Ranks || m.AlertShare == 0)
+}
+
 func (m PropagateManifest) extended() bool { return VersionFeatures(m.Version).Extended }
 
 // manifest4 is the wire format of a version 1 manifest (protocol 4): the fields of

@@ -67,7 +67,7 @@ func (s *Session) describeKey() []string {
 		list.addf("%s: the replay ends before the key is verified.", s.Session)
 	case s.KeyVerification == keyUnverified:
 		list.addf("%s: the key was not verified, since the protocol is older than 7. "+
-			"Only sessions of version: 4 verify it.", s.Session)
+			"Only sessions of version 4 or later verify it.", s.Session)
 	}
 	return list
 }

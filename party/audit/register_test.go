@@ -20,7 +20,7 @@ import (
 	"riskprop/schema"
 )
 
-const registerTemplate = "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 256\n" +
+const registerTemplate = "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 256\n" +
 	"method: neighbourhood\nmin_amount: 1\nalert_share: 0.5\ndeadline: 20d after MONTH\n"
 
 // toTheEnd is a round limit high enough to let any session finish.

@@ -83,7 +83,7 @@ func (c *monthFixture) write(data []byte) string {
 }
 
 func (c *monthFixture) amend(members, template string) {
-	template += "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 512\n" +
+	template += "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 512\n" +
 		"method: neighbourhood\nmin_amount: 1\nalert_share: 0.5\ngrace: 10m\n"
 	var err error
 	c.invitation, err = c.invitation.Amend(config.Amendment{From: "2026-01", Consortium: c.consortium(members, 0),

@@ -172,7 +172,7 @@ func TestReviewOfAnUndoneRepetition(t *testing.T) {
 	}
 }
 
-const bareTemplate = "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"
+const bareTemplate = "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"
 
 // templateWith writes a minimal session template with key set to value, and returns its path. An
 // empty value omits the setting.

@@ -66,9 +66,9 @@ func (m *yamlMap) monthTerms(s *Session) {
 		m.ceilings(s)
 	}
 	if !s.propagate.OwnKey() {
-		m.forbid("this needs version: 4: change the version, or remove the line", "start_by")
+		m.forbid("this needs version: 5: change the version, or remove the line", "start_by")
 		if s.Ceilings != nil {
-			m.refuse("max_accounts", "a number for each member needs version: 4: change the version, "+
+			m.refuse("max_accounts", "a number for each member needs version: 5: change the version, "+
 				"or use one number for all")
 		}
 	}

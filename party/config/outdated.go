@@ -10,42 +10,56 @@ import (
 	"riskprop/schema"
 )
 
-// Sessions of versions 1 to 3 and invitations of version 1 are still parsed, because stored runs
-// refer to them. This file tells them apart from those that can start.
+// Sessions of versions 1 to 3, sessions of version 4 with alerts and invitations of version 1 are
+// still parsed, because stored runs refer to them. This file tells them apart from those that can
+// start.
 
-const unverifiedFormat = "%s has session version %d, which lets one bank that cheats learn the key, " +
-	"and can no longer start"
-
-// Verified reports whether the session verifies its key. Only such a session can start. The others
-// can be read, and finished by a bank that has already sent its scores.
+// Verified reports whether the session verifies its key.
 func (s *Session) Verified() bool { return schema.VersionFeatures(s.Version).VerifiedKey }
+
+// CanStart reports whether a bank may send its first score in the session; see
+// [schema.PropagateManifest.CanStart].
+func (s *Session) CanStart() bool { return s.Verified() && s.propagate.CanStart() }
+
+// flaw says why sessions of the given version are refused. It continues a sentence about it.
+func flaw(version uint8) string {
+	if schema.VersionFeatures(version).VerifiedKey {
+		return "chooses alerts in a way that can reveal who is reported"
+	}
+	return "lets one bank that cheats learn the key"
+}
+
+// refusal says why s cannot start. name is the session id, month or file that the user knows it by.
+func (s *Session) refusal(name string) string {
+	return fmt.Sprintf("%s has session version %d, which %s, and can no longer start", name, s.Version, flaw(s.Version))
+}
 
 // Notice says why the session cannot start, with the remedy. It returns "" if the session can.
 func (s *Session) Notice() string {
-	if s.Verified() {
+	if s.CanStart() {
 		return ""
 	}
-	remedy := "set version: 4, and use a new session id"
+	remedy := "set version: 5, and use a new session id"
 	switch {
 	case s.file == parametersFile:
 		remedy = "leave Parameters.Version at 0, and use a new session id"
 	case s.Kind == schema.Keygen:
-		remedy = "move its key_bits and threshold to the propagation's file, set version: 4 there, " +
+		remedy = "move its key_bits and threshold to the propagation's file, set version: 5 there, " +
 			"and remove key_session"
 	case s.KeySession() != "":
-		remedy = "set version: 4, replace key_session with the key_bits and threshold of that key generation, " +
+		remedy = "set version: 5, replace key_session with the key_bits and threshold of that key generation, " +
 			"and use a new session id"
 	}
 	if s.propagate.MaxRuns > 0 {
 		remedy += ". If a bank has already sent scores for the same covers, also raise max_runs"
 	}
-	return fmt.Sprintf(unverifiedFormat+": at every bank, %s", s.ID, s.Version, remedy)
+	return s.refusal(s.ID) + ": at every bank, " + remedy
 }
 
-// AsBegun returns s with the version that a member has signed, if that is 3 and s has the default
-// version of [Parameters]. The default was 3 up to release 0.9.0.
+// AsBegun returns s with the version that a member has signed, if s has the default version of
+// [Parameters]. The default was 3 up to release 0.9.0, and 4 in 0.10.0 even with alerts.
 func (s *Session) AsBegun(signed uint8) *Session {
-	if !s.defaulted || signed != schema.ManifestVersion3 {
+	if !s.defaulted || !schema.VersionFeatures(signed).OwnKey {
 		return s
 	}
 	begun := *s
@@ -55,13 +69,13 @@ func (s *Session) AsBegun(signed uint8) *Session {
 }
 
 // Outdated reports whether the terms can no longer start a session.
-func (t Terms) Outdated() bool { return !t.Session.Verified() || t.Version < newestInvitation }
+func (t Terms) Outdated() bool { return !t.Session.CanStart() || t.Version < newestInvitation }
 
 // Notice says why the terms are outdated. It returns "" if they are not.
 func (t Terms) Notice() string {
 	switch {
-	case !t.Session.Verified():
-		return fmt.Sprintf(unverifiedFormat, t.Month, t.Session.Version)
+	case !t.Session.CanStart():
+		return t.Session.refusal(t.Month)
 	case t.Outdated():
 		return fmt.Sprintf("%s has version %d of the invitation, and can no longer start", t.Month, t.Version)
 	}

@@ -7,21 +7,26 @@ import (
 )
 
 func TestFirstOutdated(t *testing.T) {
-	one, three, four := firstEdition(t), firstEdition(t), firstEdition(t)
+	one, three, five := firstEdition(t), firstEdition(t), firstEdition(t)
 	one.Version = 1
 	three.Session = fileWith(t, withVersion(invitedTemplate, "3"))
+	ladder, noAlerts := firstEdition(t), firstEdition(t)
+	ladder.Session = fileWith(t, withVersion(invitedTemplate, "4")+"alert_share: 1\n")
+	noAlerts.Session = fileWith(t, withVersion(invitedTemplate, "4"))
 	for name, c := range map[string]struct {
 		editions []Amendment
 		want     string
 	}{
-		"new":                  {[]Amendment{four}, ""},
+		"new":                  {[]Amendment{five}, ""},
 		"session version 3":    {[]Amendment{three}, "2030-05"},
 		"invitation version 1": {[]Amendment{one}, "2030-05"},
-		"upgraded":             {[]Amendment{three, {From: "2030-05", Session: four.Session}}, ""},
-		"upgraded too late":    {[]Amendment{three, {From: "2030-06", Session: four.Session}}, "2030-05"},
+		"version 4":            {[]Amendment{noAlerts}, ""},
+		"version 4, alerts":    {[]Amendment{ladder}, "2030-05"},
+		"upgraded":             {[]Amendment{three, {From: "2030-05", Session: five.Session}}, ""},
+		"upgraded too late":    {[]Amendment{three, {From: "2030-06", Session: five.Session}}, "2030-05"},
 		"migrated":             {[]Amendment{one, {From: "2030-05", Version: 2}}, ""},
 		"migrated alone":       {[]Amendment{three, {From: "2030-05", Version: 2}}, "2030-05"},
-		"downgraded later":     {[]Amendment{four, {From: "2030-09", Session: three.Session}}, "2030-09"},
+		"downgraded later":     {[]Amendment{five, {From: "2030-09", Session: three.Session}}, "2030-09"},
 	} {
 		got, found := buildInvitation(t, c.editions...).FirstOutdated("2030-05")
 		if got.Month != c.want || found != (c.want != "") || (found && got.Notice() == "") {
@@ -56,6 +61,24 @@ func TestAmendOffersOnlyCurrentVersions(t *testing.T) {
 	}
 }
 
+// Version 4 is offered only without alerts, and only then is it as strong as version 5.
+func TestChangeBetweenVersions4And5(t *testing.T) {
+	const alerts = "alert_share: 0.02\n"
+	for _, c := range []struct{ old, next, rest, warning string }{
+		{"4", "5", alerts, ""}, {"4", "5", "", ""}, {"5", "4", "", ""}, {"5", "4", alerts, "version 2030-07.."},
+	} {
+		first := firstEdition(t)
+		first.Session = fileWith(t, withVersion(invitedTemplate, c.old)+c.rest)
+		next := Amendment{From: "2030-07", Session: fileWith(t, withVersion(invitedTemplate, c.next)+c.rest)}
+		if _, err := buildInvitation(t, first).Amend(next); (err == nil) != (c.warning == "") {
+			t.Errorf("%+v: Amend: %v", c, err)
+		}
+		if got := reviewSummary(t, Review{Self: testPublic(t, "alice", Member)}, 1, first, next); got != c.warning {
+			t.Errorf("%+v: the review warns of %q", c, got)
+		}
+	}
+}
+
 // An upgrade keeps the name and the limits of a repeat, whether or not it has run, and a second
 // upgrade changes nothing.
 func TestUpgradeKeepsRepeats(t *testing.T) {
@@ -64,7 +87,7 @@ func TestUpgradeKeepsRepeats(t *testing.T) {
 	old.Session = fileWith(t, withVersion(invitedTemplate, "3"))
 	repeat := Amendment{Repeat: "2030-03", Session: templateWith(t, "max_accounts", threeCeilings)}
 	text := string(withRepeat(t, buildInvitation(t, firstEdition(t)), repeat).Marshal())
-	stored, err := ParseInvitation("f", []byte(strings.ReplaceAll(text, "version: 4", "version: 3")))
+	stored, err := ParseInvitation("f", []byte(strings.ReplaceAll(text, "version: 5", "version: 3")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +130,7 @@ func TestUpgradeFromARepeatWithOtherMembers(t *testing.T) {
 	repeat := Amendment{Repeat: "2030-03", Consortium: three,
 		Session: fileWith(t, invitedTemplate+"max_accounts:\n  alice: 1 # small\n  bob: 2\n  charlie: 3\n")}
 	text := string(withRepeat(t, buildInvitation(t, first), repeat).Marshal())
-	stored, err := ParseInvitation("f", []byte(strings.ReplaceAll(text, "version: 4", "version: 3")))
+	stored, err := ParseInvitation("f", []byte(strings.ReplaceAll(text, "version: 5", "version: 3")))
 	if err != nil {
 		t.Fatal(err)
 	}

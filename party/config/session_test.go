@@ -342,22 +342,22 @@ func TestDefaults(t *testing.T) {
 }
 
 // A session file that is incomplete or outdated gets advice that leads to a verified key.
-func TestSessionErrorsSuggestVersion4(t *testing.T) {
+func TestSessionErrorsSuggestVersion5(t *testing.T) {
 	const rest = "kind: propagate\nsession: run\nperiods: 1\ndelta: [0.5]\n"
 	const old = "version: 1\nkey_session: keys\n"
 	for _, head := range []string{
-		"", "version: 0\n", "version: 5\n", "version: 1\n", "version: 2\n", "version: 2\nalert_share: 0.02\n",
+		"", "version: 0\n", "version: 6\n", "version: 1\n", "version: 2\n", "version: 2\nalert_share: 0.02\n",
 		old + "method: flow\n", old + "max_unmatched: 0.1\n", old + "max_edges: 200000000\n",
 	} {
 		_, err := ParseSession("s.yaml", []byte(head+rest))
-		if err == nil || !strings.Contains(err.Error(), "version: 4") {
-			t.Errorf("%q: got %v, want an error that suggests version: 4", head, err)
+		if err == nil || !strings.Contains(err.Error(), "version: 5") {
+			t.Errorf("%q: got %v, want an error that suggests version: 5", head, err)
 		}
 	}
-	if _, err := ParseSession("s.yaml", []byte("version: 5\n"+rest)); !strings.Contains(fmt.Sprint(err), "upgrade") {
-		t.Errorf("with version: 5: got %v, want an error that also suggests an upgrade", err)
+	if _, err := ParseSession("s.yaml", []byte("version: 6\n"+rest)); !strings.Contains(fmt.Sprint(err), "upgrade") {
+		t.Errorf("with version: 6: got %v, want an error that also suggests an upgrade", err)
 	}
-	if _, err := ParseSession("s.yaml", []byte("version: 4\n"+rest)); err != nil {
-		t.Errorf("with version: 4: got %v, want no error", err)
+	if _, err := ParseSession("s.yaml", []byte("version: 5\n"+rest)); err != nil {
+		t.Errorf("with version: 5: got %v, want no error", err)
 	}
 }

@@ -71,9 +71,9 @@ func (r *reader) warnOfID(t *table, id string) {
 		}
 	case tabular.IsPlaceholder(id), tabular.IsCaption(id):
 		t.warn("a word such as N/A or Total counts as an account in a version 1 session: " +
-			"remove it, or use version: 4")
+			"remove it, or use version: 5")
 	case normalizeIBAN(id) != id:
 		t.warn("an IBAN with spaces or in lower case matches only the same spelling in a version 1 session: " +
-			"use version: 4")
+			"use version: 5")
 	}
 }

@@ -6,7 +6,7 @@ import "fmt"
 func (t Terms) RepeatCommand() string {
 	command := "riskprop invite --repeat " + t.Month
 	if t.Outdated {
-		command += " --session TEMPLATE (with version: 4 in the template)"
+		command += " --session TEMPLATE (with version: 5 in the template)"
 	}
 	return command
 }
@@ -19,7 +19,7 @@ func (t Terms) UpgradeAdvice(v View) string {
 		flag = "--repeat"
 	}
 	advice := fmt.Sprintf("the operator must run riskprop invite %s %s --session TEMPLATE "+
-		"(with version: 4 in the template), and every party must join again", flag, t.Month)
+		"(with version: 5 in the template), and every party must join again", flag, t.Month)
 	if flag == "--from" { // the log does not show a month that no bank has touched
 		advice += ". If an earlier month has not run either, pass that one to --from"
 	}

@@ -15,14 +15,17 @@ import (
 	"riskprop/schema"
 )
 
-// A Party does not start sessions of versions 1 to 3, so the helpers in this file write them with
-// the reducer alone. They leave no watermarks, run records or results.
+// A Party does not start sessions of versions 1 to 3, or of version 4 with alerts, so the helpers in
+// this file write them with the reducer alone. They leave no watermarks, run records or results.
 
-// earlierSession returns a session file of version 1, 2 or 3 with the id "run".
+// earlierSession returns a session file of version 1 to 4 with the id "run". Version 4 has alerts.
 func earlierSession(version int) string {
 	key := "key_session: keys"
-	if version == 3 {
+	switch version {
+	case 3:
 		key = "key_bits: 256"
+	case 4:
+		key = "key_bits: 256\nalert_share: 1"
 	}
 	return fmt.Sprintf("version: %d\nkind: propagate\nsession: run\n%s\nperiods: 1\ndelta: [0.5, 0.25]\n"+
 		"covers: Q4\nmax_runs: 1\n", version, key)
@@ -44,9 +47,9 @@ func newEarlierBanks(t *testing.T, version int) *banks {
 	return b
 }
 
-var beforeEarlierScores [3]snapshot
+var beforeEarlierScores [4]snapshot
 
-// forEarlierVersions runs test for each of the versions 1 to 3, with banks that have run run.yaml
+// forEarlierVersions runs test for each of the versions 1 to 4, with banks that have run run.yaml
 // until just before its first scores.
 func forEarlierVersions(t *testing.T, test func(*testing.T, *banks)) {
 	for i := range beforeEarlierScores {

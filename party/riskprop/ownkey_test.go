@@ -20,7 +20,7 @@ import (
 	"riskprop/schema"
 )
 
-const testAlerts = "version: 4\nkind: propagate\nsession: run\nkey_bits: 256\nperiods: 1\ndelta: [0.5]\n" +
+const testAlerts = "version: 5\nkind: propagate\nsession: run\nkey_bits: 256\nperiods: 1\ndelta: [0.5]\n" +
 	"alert_share: 1\ncovers: Q4\nmax_runs: 1\ndeadline: 2099-01-01T00:00:00Z\n"
 
 // stopIn runs the session in file and stops each party just before it writes its head in the named

@@ -17,9 +17,10 @@
 //
 // The protocol is secure against a semi-honest minority. A bank that modifies its program or edits
 // its books may learn any score that is sent to it, and one that lies during key generation can
-// learn the whole key, unless the session has version 4 (see [Parameters]). A party's state folder
-// must never be lost or rolled back, and all its copies must share it. Otherwise a cheat with the
-// servers' powers can have more scores decrypted than the terms allow. See party/SECURITY.md.
+// learn the whole key, unless the session has version 4 or 5 (see [Parameters]). A party's state
+// folder must never be lost or rolled back, and all its copies must share it. Otherwise a cheat
+// with the servers' powers can have more scores decrypted than the terms allow. See
+// party/SECURITY.md.
 //
 // # Errors
 //

@@ -20,11 +20,12 @@ import (
 	"riskprop/schema"
 )
 
-// These tests check that a bank never sends its first score under an unverified key.
+// These tests check that a bank never sends its first score under an unverified key, or in a
+// session of version 4 with alerts.
 
 // isRefusal reports whether err leaves the session as it is, and names the version that starts.
 func isRefusal(err error) bool {
-	return party.VerdictOf(err) == party.VerdictFailed && regexp.MustCompile(`version:? 4`).MatchString(err.Error())
+	return party.VerdictOf(err) == party.VerdictFailed && regexp.MustCompile(`version:? 5`).MatchString(err.Error())
 }
 
 // wantRefusal checks that alice refuses the session in file, writes nothing and counts no run.
@@ -41,7 +42,11 @@ func wantBobsScore(t *testing.T, o *Outcome) {
 	t.Helper()
 	const own, payer, kept = 0.062590817263, 0.875204619537, (1 - 0.5) * (1 - 0.25)
 	want := kept*own + (1-kept)*payer
-	if got := o.Result.Accounts[0].Final; !(math.Abs(got-want) <= 1e-8) {
+	tolerance := 1e-8
+	if o.Result.Run.AlertShare > 0 { // alerts have fewer bits
+		tolerance = 1e-6
+	}
+	if got := o.Result.Accounts[0].Final; !(math.Abs(got-want) <= tolerance) {
 		t.Errorf("bob's score is %v, want %v", got, want)
 	}
 }
@@ -80,7 +85,7 @@ func (b *banks) recordRuns(t *testing.T) {
 }
 
 func TestUnverifiedSessionDoesNotBegin(t *testing.T) {
-	for version := 1; version <= 3; version++ {
+	for version := 1; version <= 4; version++ {
 		b := newEarlierBanks(t, version)
 		records := len(b.store.Records())
 		b.wantRefusal(t, "run.yaml")
@@ -95,7 +100,7 @@ func TestUnverifiedSessionDoesNotBegin(t *testing.T) {
 
 func TestUnverifiedSessionDoesNotResumeBeforeItsScores(t *testing.T) {
 	forEarlierVersions(t, func(t *testing.T, b *banks) { b.wantRefusal(t, "run.yaml") })
-	for version, round := range map[int]string{2: "accept", 3: "moduli"} {
+	for version, round := range map[int]string{2: "accept", 3: "moduli", 4: "moduli"} {
 		b := newEarlierBanks(t, version)
 		b.runEarlier(t, "run.yaml", before(round))
 		b.wantRefusal(t, "run.yaml")
@@ -133,7 +138,29 @@ func TestUnverifiedSessionFinishesOnceItCounts(t *testing.T) {
 	}
 }
 
-// The refusal tells the banks to start a session of version 4. The refused session can never send
+// The record of a run admits the first score only under the key that the bank had then. A log that
+// was rolled back does not obtain one under another key, nor from a bank without the record.
+func TestLadderSendsNoFirstScoreAfterARollback(t *testing.T) {
+	long.Gate(t)
+	b := newEarlierBanks(t, 4)
+	b.runEarlier(t, "run.yaml", before(firstScores))
+	round, _ := b.positionBeforeScores(t)
+	b.runEarlier(t, "run.yaml", before("scores.0.1"))
+	b.rollBack(t, round)
+	b.wantRefusal(t, "run.yaml")
+
+	firstKey := b.store
+	b.rollBack(t, 0)
+	b.runEarlier(t, "run.yaml", before(firstScores))
+	b.recordRuns(t)
+	b.store = firstKey
+	if a := b.runReading(t, "alice", "run.yaml"); !isRefusal(a.err) {
+		t.Errorf("got %v, want a refusal", a.err)
+	}
+	b.wantSent(t, 1, "run")
+}
+
+// The refusal tells the banks to start a session of version 5. The refused session can never send
 // scores, so it must not take that session's place under max_runs.
 func TestUnverifiedSessionCountsOnlyWithScores(t *testing.T) {
 	forEarlierVersions(t, func(t *testing.T, b *banks) {
@@ -207,11 +234,16 @@ func TestAbortedUnverifiedSessionGivesItsVerdict(t *testing.T) {
 }
 
 // A program that leaves Parameters.Version unset finishes and rereads the session that it began
-// when the default was version 3.
-func TestDefaultParametersReopenVersion3(t *testing.T) {
+// when the default was version 3, or version 4 even with alerts.
+func TestDefaultParametersReopenEarlierVersions(t *testing.T) {
 	long.Gate(t)
+	t.Run("version 3", func(t *testing.T) { testDefaultParametersReopen(t, 3, 0) })
+	t.Run("version 4", func(t *testing.T) { testDefaultParametersReopen(t, 4, 1) })
+}
+
+func testDefaultParametersReopen(t *testing.T, version int, alertShare float64) {
 	b := newBanks(t)
-	b.write(t, "run.yaml", earlierSession(3))
+	b.write(t, "run.yaml", earlierSession(version))
 	server, err := natsserver.Start(natsserver.Config{Name: "test", StoreDir: b.path("store")})
 	if err != nil {
 		t.Fatal(err)
@@ -258,7 +290,8 @@ func TestDefaultParametersReopenVersion3(t *testing.T) {
 	for _, finished := range []bool{false, true} {
 		var bob *Outcome
 		each(func(ctx context.Context, p *Party) (err error) {
-			parameters := Parameters{KeyBits: 256, Delta: []float64{0.5, 0.25}, Covers: "Q4", MaxRuns: 1}
+			parameters := Parameters{KeyBits: 256, Delta: []float64{0.5, 0.25}, Covers: "Q4", MaxRuns: 1,
+				AlertShare: alertShare}
 			if p.Session, err = parameters.Session("run", 1); err != nil {
 				return err
 			}

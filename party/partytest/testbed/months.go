@@ -20,7 +20,7 @@ import (
 func (s *Sessions) Invite(rest string) *config.Invitation {
 	s.T.Helper()
 	template := filepath.Join(s.T.TempDir(), "template.yaml")
-	const text = "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 512\n" +
+	const text = "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 512\n" +
 		"method: neighbourhood\nmin_amount: 1\nalert_share: 0.5\n"
 	must(s.T, os.WriteFile(template, []byte(text+rest), 0o600))
 	v, err := new(config.Invitation).Amend(config.Amendment{

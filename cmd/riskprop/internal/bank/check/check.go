@@ -135,7 +135,7 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	r.Matching = folders.Matches(ledgers, matched)
 	u.Say("")
 	u.Matching(r.Matching, true)
-	rules := propagate.BookRules{Own: t.canStart(), Remedy: "check against a --session with max_unmatched: 1"}
+	rules := propagate.BookRules{Own: t.CanStart(), Remedy: "check against a --session with max_unmatched: 1"}
 	for i, m := range matched {
 		if err := rules.Check(t.PropagateManifest, m.Peers); err != nil {
 			r.add(u, fmt.Errorf("%s: %w", ledgers[i].Bank, err))
@@ -143,7 +143,8 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	}
 }
 
-// terms holds the parameters of the planned run.
+// terms holds the parameters of the planned run. They need not be able to start, since the audit of
+// a past session reads the data under that session's rules.
 type terms struct {
 	schema.PropagateManifest
 	fromFile bool           // whether a session file was given; if not, Periods comes from the data
@@ -152,10 +153,6 @@ type terms struct {
 	accounts map[string]int // number of accounts of each bank whose data were read
 	hubLimit uint32         // hub_limit setting in the --config file, or 0
 }
-
-// canStart reports whether a session with these terms can start. The data can be checked against
-// other terms too, since the audit of a past session reads them under that session's rules.
-func (t terms) canStart() bool { return schema.VersionFeatures(t.Version).VerifiedKey }
 
 // keyBits returns the session's key size, or the default if its file has none.
 func (t terms) keyBits() int { return cmp.Or(int(t.KeyBits), config.DefaultKeyBits) }

@@ -63,7 +63,7 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 	}
 	parallel.Do(func() { f.countPayers(l, t) }, func() { f.countIncome(l, t) }, func() { f.countArcs(l) })
 	f.Budget = t.Budget(f.Accounts)
-	if t.canStart() {
+	if t.CanStart() {
 		f.Cost = f.cost(t, t.keyBits())
 	}
 	return f

@@ -38,7 +38,7 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 		u.Say("The session releases only this bank's alerts, at most %d. Any account can be an alert, "+
 			"so the disclosure figures cover all accounts.", f.Budget)
 	}
-	if t.canStart() {
+	if t.CanStart() {
 		f.sayCost(u, t)
 	}
 	f.sayPayers(u, t)

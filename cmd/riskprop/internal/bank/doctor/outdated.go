@@ -17,7 +17,7 @@ func (c *checker) checkVersions(ctx context.Context, readable bool) {
 	session, err := config.LoadSession(path)
 	if err != nil && path != "" {
 		c.unknown("version", "cannot check the session file: %v", err)
-	} else if err == nil && !session.Verified() {
+	} else if err == nil && !session.CanStart() {
 		c.warn("version", "a session that has finished needs no step", "%s", session.Notice())
 	}
 	v := c.party.Invitation

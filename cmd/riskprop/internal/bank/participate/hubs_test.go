@@ -11,7 +11,7 @@ func TestMonthKeepsItsHubLimit(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const month, session = "2025-01", "run-2025-01"
-	l := newLeagueWith(t, founders(), "version: 4\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
+	l := newLeagueWith(t, founders(), "version: 5\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
 		"method: neighbourhood\nalert_share: 0.25\ncovers: MONTH\n")
 	l.export(month, 28, founders()...)
 	l.serve()

@@ -22,7 +22,7 @@ import (
 )
 
 // leagueTemplate is the default session template. It has no deadline, so months never expire.
-const leagueTemplate = "version: 4\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\nperiods: 1\niterations: 1\n" +
+const leagueTemplate = "version: 5\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\nperiods: 1\niterations: 1\n" +
 	"delta: 0.8\ncovers: MONTH\n"
 
 const leagueMapping = `version: 1

@@ -56,7 +56,7 @@ func TestInitConfiguration(t *testing.T) {
 func initParties(t *testing.T) (public []string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	template := "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
+	template := "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
 	clitest.Check(t, os.WriteFile("run.yaml", []byte(template), 0o600))
 	for name, role := range map[string]string{"a": "member", "b": "member", "c": "member", "op": "operator"} {
 		clitest.MustRun(t, "init", name, "--role", role)

@@ -45,7 +45,7 @@ func newFourLogs(t *testing.T) fourLogs {
 	consortium, err := config.NewConsortium(publics, 0)
 	f.check(err)
 	template := filepath.Join(dir, "template.yaml")
-	f.check(os.WriteFile(template, []byte("version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"+
+	f.check(os.WriteFile(template, []byte("version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"+
 		"key_bits: 512\nmethod: neighbourhood\nmin_amount: 1\nalert_share: 0.5\n"), 0o600))
 
 	server, err := natsserver.Start(natsserver.Config{StoreDir: t.TempDir(), Name: "test"})

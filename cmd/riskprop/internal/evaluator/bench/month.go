@@ -78,7 +78,7 @@ func (m *monthRunner) invite(ctx context.Context) error {
 			return err
 		}
 	}
-	session := fmt.Sprintf("version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"+
+	session := fmt.Sprintf("version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"+
 		"key_bits: %d\nalert_share: %f\ngrace: %v\n", m.KeyBits, cmp.Or(m.AlertShare, monthAlertShare), grace)
 	return m.cluster.Invite(ctx, session, codes)
 }

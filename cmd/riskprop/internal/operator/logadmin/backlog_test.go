@@ -40,7 +40,7 @@ func newPilot(t *testing.T, rest string) pilot {
 }
 
 func (p pilot) template(rest string) string {
-	p.write("template.yaml", "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 512\n"+
+	p.write("template.yaml", "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 512\n"+
 		"method: neighbourhood\nmin_amount: 1\nalert_share: 0.5\n"+rest)
 	return p.path("template.yaml")
 }

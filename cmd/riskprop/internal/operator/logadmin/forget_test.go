@@ -158,7 +158,7 @@ func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 	p := newMonthlyLogs(t)
 	// Start the invitation relative to today: a first month that is ten years old is treated as
 	// unset.
-	p.write(p.path("template.yaml"), "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"+
+	p.write(p.path("template.yaml"), "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"+
 		"method: neighbourhood\nalert_share: 0.5\ndeadline: 900d after MONTH\n")
 	p.invitation = new(config.Invitation)
 	p.amend(config.Amendment{From: dates.AddMonths(p.month, -12), Consortium: p.sessions.Consortium,

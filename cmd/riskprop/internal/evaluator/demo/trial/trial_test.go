@@ -83,7 +83,6 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 		want  config.Parameters
 	}{
 		{"", config.Parameters{AlertShare: 0.02}},
-		{"--session-version 4", config.Parameters{AlertShare: 0.02}},
 		{"--alert-share 1", config.Parameters{}},
 		{"--max-unmatched 1", config.Parameters{AlertShare: 0.02, MaxUnmatched: 1}},
 		{"--alert-share 0.00001 --iterations 2 --delta 0.5,0.25 --rules reference --outside ignore",

@@ -19,7 +19,7 @@ const (
 	month        = "2025-01"
 	firstAttempt = "run-" + month
 
-	template = `version: 4
+	template = `version: 5
 kind: propagate
 session: run-MONTH
 key_bits: 256
