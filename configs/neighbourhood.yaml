@@ -6,7 +6,8 @@ version: 5
 kind: propagate
 session: neighbourhood-MONTH
 deadline: 20d after MONTH
-start_by: 10d after MONTH            # from the 11th, monthly goes on without late banks, if the threshold can spare them
+# start_by: 10d after MONTH          # from the 11th, go on without late banks, if the threshold can spare them. But the
+#                                    # servers can then exclude a ready bank, and two months can reveal its contribution
 grace: 30m                           # wait this long for a silent bank; the shipped services restart within 10 minutes
 key_bits: 2048
 method: neighbourhood                # risk spreads to payers and payees; the data have one period

@@ -1,5 +1,5 @@
 # A pilot on past months: the terms of neighbourhood.yaml, which explains them, without its
-# deadline and start_by. A month can therefore run at any time, and waits for every bank.
+# deadline. A month can therefore run at any time.
 version: 5
 kind: propagate
 session: neighbourhood-MONTH

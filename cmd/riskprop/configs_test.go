@@ -192,8 +192,8 @@ func TestPilotHasTheTermsOfProduction(t *testing.T) {
 	settings := func(template string) []string {
 		return captures(`(?m)^(\w+: [^#\n]*[^#\s])`, readPage(t, template))
 	}
-	isTime := regexp.MustCompile(`^(deadline|start_by):`).MatchString
-	want := slices.DeleteFunc(settings("configs/neighbourhood.yaml"), isTime)
+	isDeadline := regexp.MustCompile(`^deadline:`).MatchString
+	want := slices.DeleteFunc(settings("configs/neighbourhood.yaml"), isDeadline)
 	if got := settings("configs/pilot.yaml"); len(got) == 0 || !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
