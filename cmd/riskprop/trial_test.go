@@ -179,7 +179,7 @@ func TestTrialOfTheReadme(t *testing.T) {
 			t.Errorf("--follow shows\n%s\nand a later replay %q", &followed[i], rows)
 		}
 	}
-	if got := s.run(audit + " --json"); !strings.Contains(got, `"protocol":7,`) ||
+	if got := s.run(audit + " --json"); !strings.Contains(got, `"protocol":8,`) ||
 		!strings.Contains(got, `"holds":true`) {
 		t.Errorf("the audit says %s", got)
 	}

@@ -15,7 +15,7 @@ import (
 
 const lowCeiling = "max_accounts: {a: 2, b: 1, c: 2, d: 2}\n"
 
-func withLine(line string) []string { return []string{"version: 5\n", "version: 4\n" + line} }
+func withLine(line string) []string { return []string{"version: 5\n", "version: 5\n" + line} }
 
 // changeTemplate adds an edition, effective from January, whose template has the given old, new
 // replacements. The members ignore it until adoptTerms is called.

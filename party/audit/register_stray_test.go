@@ -15,7 +15,7 @@ import (
 // signAs signs head as the named member, using the session's initial transcript, and appends it at
 // slot.
 func (c *monthFixture) signAs(name rune, slot schema.Slot, head schema.Head) {
-	head.Protocol = schema.Protocol7
+	head.Protocol = schema.Protocol8
 	record, err := c.party(name).SignNote(c.terms.Consortium.Roster(), slot, head)
 	noError(c.T, err)
 	noError(c.T, c.log.Append(c.Context(), slot.Subject(), record))

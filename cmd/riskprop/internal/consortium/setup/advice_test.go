@@ -30,7 +30,7 @@ type workspace struct{ *testing.T }
 func newWorkspace(t *testing.T) workspace {
 	t.Chdir(t.TempDir())
 	w := workspace{t}
-	const template = "version: 4\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
+	const template = "version: 5\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"
 	const codes = "version: 1\nbanks:\n  AAAANL2A: a\n  BBBBNL2A: b\n  CCCCNL2A: c\n"
 	w.write("run.yaml", template)
 	w.write("edited.yaml", template+"min_amount: 7\n")

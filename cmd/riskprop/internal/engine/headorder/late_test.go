@@ -61,7 +61,7 @@ func TestLateHeads(t *testing.T) {
 // head once they have finished.
 func TestHeadAfterLeaving(t *testing.T) {
 	long.Gate(t)
-	abort := schema.Head{Protocol: schema.Protocol7, Abort: &schema.Abort{Reason: "x"}}
+	abort := schema.Head{Protocol: schema.Protocol8, Abort: &schema.Abort{Reason: "x"}}
 	foreign := schema.Head{Protocol: schema.Protocol6, Kind: schema.Vote}
 	for name, c := range map[string]struct {
 		leave schema.Head

@@ -57,7 +57,7 @@ func bobsHead(round int) schema.Slot {
 
 func sign(t *testing.T, s *testbed.Sessions, at schema.Slot, head schema.Head) {
 	t.Helper()
-	head.Protocol = schema.Protocol7
+	head.Protocol = schema.Protocol8
 	if err := s.Log.Put(at.Subject(), schema.SignHead(at, head, clitest.SigningKey(t, "bob"))); err != nil {
 		t.Fatal(err)
 	}
