@@ -100,7 +100,7 @@ func TestUnsupportedProtocol(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = run(t, request{File: []string{"old.rplog"}})
-	if err == nil || errors.Is(err, ErrRefuted) || !strings.Contains(err.Error(), "it has version 1 and protocol 2, but this program reads up to version 2 and protocols 4 to 7") {
+	if err == nil || errors.Is(err, ErrRefuted) || !strings.Contains(err.Error(), "it has version 1 and protocol 2, but this program reads up to version 2 and protocols 4 to 8") {
 		t.Error(err)
 	}
 }

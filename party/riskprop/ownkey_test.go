@@ -85,8 +85,10 @@ func (b *banks) status(t *testing.T) session.Status {
 // party must write nothing if the log is then rolled back, and must resume if it is intact.
 func TestOwnKeyResumesUnlessRolledBack(t *testing.T) {
 	b := newBanks(t)
-	b.write(t, "run.yaml", testAlerts)
-	rounds := []string{"scores.0.0", "masked", "add.3", "flags.3", "release"}
+	// Nothing is ranked unless a bank has more accounts than alerts.
+	b.write(t, "run.yaml", strings.Replace(testAlerts, "alert_share: 1", "alert_share: 0.5", 1))
+	b.write(t, "bob/accounts.csv", "id,risk_score\nacc-b1,0.062590817263\nacc-b2,0.01\n")
+	rounds := []string{"scores.0.0", "masked", "add.3", "rank.1.3", "release"}
 	for _, name := range rounds {
 		if long.Sampled() && name != "masked" && name != "scores.0.0" {
 			continue
