@@ -29,9 +29,9 @@ var ErrUnranked = errors.New("the ranking of the alerts has reached its limit of
 // other. If the keys are distinct and in uniformly random order, the outcomes are those of a random
 // permutation, whatever the keys are, so they can be public [HKICT12].
 //
-// It is a quickselect whose pivot is the largest key of a sample. The pivot is then near the last
-// chosen key, so that whoever knows the order learns little about the keys far below. Methods do
-// not modify the receiver.
+// It is a quickselect whose pivot is the largest key of a sample. That pivot is usually near the
+// last chosen key, so that whoever knows the order learns little about the keys far below, apart
+// from those in a sample. Methods do not modify the receiver.
 type Ranking struct {
 	Chosen []uint32 // positions chosen so far; as many as the budget once the ranking is done
 
