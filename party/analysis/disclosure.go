@@ -35,13 +35,14 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 // looks for unusually high scores if sign is 1, and unusually low ones if sign is -1.
 //
 // It takes the median score of the reported accounts, and checks whether at least half of the
-// accounts at or beyond that score are reported. If no account is labelled reported, it checks
-// whether at least half of the scores of 0.5 or more are exactly 1. A cut-off that every account
-// reaches reveals nothing.
+// accounts at or beyond that score are reported. A bank that hides a score of 1 treats it as a
+// report, even without a label. If no account is reported, it checks whether at least half of the
+// scores of 0.5 or more are exactly 1. A cut-off that every account reaches reveals nothing.
 func revealsReported(accounts []ledger.Account, labels map[string]string, sign float64) bool {
+	hidesOnes := slices.ContainsFunc(accounts, func(a ledger.Account) bool { return a.Score == 1 && a.Private > 0 })
 	var marked []float64
 	for _, a := range accounts {
-		if labels[a.ID] == ledger.Reported {
+		if labels[a.ID] == ledger.Reported || (hidesOnes && a.Score == 1) {
 			marked = append(marked, sign*a.Sent())
 		}
 	}

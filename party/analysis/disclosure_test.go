@@ -38,6 +38,30 @@ func TestRevealsReported(t *testing.T) {
 	}
 }
 
+// A hidden suspect has a private score of 1, but no label.
+func TestRevealsHiddenSuspects(t *testing.T) {
+	for name, c := range map[string]struct {
+		suspects, others []float64 // sent scores
+		want             bool
+	}{
+		"the model finds them": {[]float64{0.95, 0.9}, []float64{0.2, 0.1, 0, 0}, true},
+		"among lookalikes":     {[]float64{0.6, 0.5}, []float64{0.9, 0.8, 0.7, 0}, false},
+		"without a model":      {[]float64{0, 0}, []float64{0, 0, 0}, false},
+		"others send their 1":  {[]float64{0}, []float64{1, 1, 0, 0, 0}, true},
+	} {
+		var accounts []ledger.Account
+		for _, score := range c.suspects {
+			accounts = append(accounts, ledger.Account{Score: score}.Raised(1))
+		}
+		for _, score := range c.others {
+			accounts = append(accounts, ledger.Account{Score: score})
+		}
+		if got := revealsReported(accounts, nil, 1); got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
 func TestWarningWhenScoresRevealReports(t *testing.T) {
 	marked := ledger.Account{ID: "a", Score: 1}
 	hidden, barely := ledger.Account{ID: "a", Score: 0.1}.Raised(1), ledger.Account{ID: "a", Score: 0.9}.Raised(1)

@@ -136,7 +136,7 @@ func (m models) report(u *ui.UI, list []convert.Folder) {
 		folders.WarnOfChance(u, *quality, "the model of "+f.Bank)
 	}
 	if tooFew != nil {
-		u.Say("A model needs %d suspects and %[1]d other accounts, so the plain list is kept at %s.",
+		u.Say("A model needs %d suspects and %[1]d other accounts, so the list alone gives the scores at %s.",
 			learn.MinReported, human.List(tooFew))
 	}
 }
