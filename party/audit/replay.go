@@ -142,7 +142,8 @@ func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *t
 	s.NextAttempt = s.status.NextAttempt
 	plan := machine.Round().Plan()
 	s.encrypting = plan.Phase == propagate.Encryption
-	s.opening = plan.Phase == propagate.Opening
+	isRanking := plan.Phase == propagate.Comparison && plan.Search
+	s.opening = plan.Phase == propagate.Opening || isRanking
 	s.withholding = !machine.HeadsComplete() &&
 		slices.ContainsFunc(plan.Messages, func(m party.Message) bool { return m.Withheld })
 	alone, err := finishAlone(ctx, log, machine, trace.applied)

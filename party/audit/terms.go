@@ -97,7 +97,9 @@ func (s *Session) announced() (list texts) {
 				continue
 			}
 			line += fmt.Sprintf("; %s released, of at most %d", human.Count(a.Released, "score"), a.Budget)
-			if !schema.VersionFeatures(s.manifest.Version).Ranks {
+			if schema.VersionFeatures(s.manifest.Version).Ranks {
+				line += "; any that are 0, reported or withheld give it no alert"
+			} else {
 				line += fmt.Sprintf("; %d near the cut-off, whose rough value it knows", a.Crowded)
 			}
 		}

@@ -16,7 +16,7 @@ const (
 	Encryption = "encryption"
 	Scores     = "scores"
 	Packing    = "packing"
-	Comparison = "comparison" // the rounds from mask to add in a session with alert_share
+	Comparison = "comparison" // the rounds from mask to rank in a session with alert_share
 	Opening    = "opening"
 )
 

@@ -79,8 +79,9 @@ func (r *rank) Plan() party.Plan {
 	name := rankName(r.step, r.round)
 	plan := r.openingPlan(name, about, r.listSize)
 	if r.blocks > 1 {
-		plan.Messages = r.dealingPlan(name, about, r.sharing.Multipliers(), r.dealtSize).Messages
+		plan = r.dealingPlan(name, about, r.sharing.Multipliers(), r.dealtSize)
 	}
+	plan.Phase = Comparison
 	plan.Search, plan.Rest = true, []string{"release"}
 	return plan
 }

@@ -28,7 +28,7 @@ type Estimate struct {
 func newEstimate(s Status) *Estimate {
 	rest := append([]string{s.Name}, s.plan.Rest...)
 	switch {
-	case s.plan.Search && s.plan.Phase == propagate.Opening:
+	case s.plan.Search && (s.plan.Phase == propagate.Comparison || s.plan.Phase == propagate.Opening):
 		return &Estimate{Note: "The number of rounds that select the alerts varies. The release round follows."}
 	case s.plan.Search:
 		return estimateSearch(s)

@@ -9,6 +9,7 @@ import (
 	"riskprop/crypto/ladder"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	_ "riskprop/party/partytest/hermetic"
 )
 
 // rank returns the number of comparisons per account in a ranking of random keys that chooses 2 %.

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"strings"
 	"sync"
 	"time"
 
@@ -54,9 +53,6 @@ type completion struct {
 func (r *rounds) add(process string, round cluster.Round) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if strings.HasPrefix(round.Name, "rank.") { // these mostly carry sealed shares, not broadcasts
-		round.Phase = propagate.Comparison
-	}
 	r.list = append(r.list, completion{round, process, time.Now()})
 }
 
