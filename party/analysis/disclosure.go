@@ -15,7 +15,8 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 	if m.OpenShare == 0 && marked {
 		remedy := "keep reports private with the column private_score, as riskprop learn does by default"
 		if l.HasPrivate() {
-			remedy = "their risk_score, which is sent, is unusually high or low and must not depend on their reports"
+			remedy = "their risk_score, which is sent, is unusually high or low: check that it does not depend on " +
+				"their reports, or else weigh that disclosure before taking part"
 		}
 		if m.AlertShare == 0 {
 			remedy += "; open_share with the neighbourhood method limits this"

@@ -132,10 +132,11 @@ func TestOneBankHidesSuspectsWithoutModel(t *testing.T) {
 }
 
 // If the customer list has scores, a suspect is sent with the median of the other accounts' scores.
+// Those stay as they are, even if they are 1.
 func TestHiddenSuspectGetsTypicalScore(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeText(t, "payments.csv", "payer,payee,amount\nn1,n2,10\nn2,n3,20\nn3,n4,30\n")
-	writeText(t, "customers.csv", "customer,rating\nn1,0.9\nn2,0.1\nn3,0.2\nn4,0.6\n")
+	writeText(t, "customers.csv", "customer,rating\nn1,0.9\nn2,0.1\nn3,0.2\nn4,1\n")
 	writeText(t, "list.csv", "account\nn1\n")
 	writeText(t, "mapping.yaml", "version: 1\ntransactions: {source: payer, destination: payee, amount: amount}\n"+
 		"accounts: {id: customer, score: rating}\n")
@@ -148,7 +149,7 @@ func TestHiddenSuspectGetsTypicalScore(t *testing.T) {
 	for _, a := range readNorth(t, "data") {
 		scores = append(scores, a.Score, a.Sent())
 	}
-	if want := []float64{1, 0.2, 0.1, 0.1, 0.2, 0.2, 0.6, 0.6}; !slices.Equal(scores, want) {
+	if want := []float64{1, 0.2, 0.1, 0.1, 0.2, 0.2, 1, 1}; !slices.Equal(scores, want) {
 		t.Errorf("the full and the sent scores are %v, want %v", scores, want)
 	}
 }

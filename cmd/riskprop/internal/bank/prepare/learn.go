@@ -78,7 +78,7 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder, hide boo
 		return t, err
 	}
 	if scoring.Model == nil {
-		hideOnes(scoring.Sent)
+		hideSuspects(scoring.Sent, features.Ledger, labels)
 		t.silent = slices.Max(scoring.Sent) == 0
 	}
 	accounts, reasons, err := scoring.Files(input.Accounts)
@@ -94,15 +94,23 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder, hide boo
 	return t, disk.Output{Dir: dir, Private: true}.Write(files...)
 }
 
-// hideOnes replaces each 1 in scores with the median of the others, or with 0 if there are none.
-func hideOnes(scores []float64) {
-	sorted, typical := slices.Sorted(slices.Values(scores)), 0.0
-	if others, _ := slices.BinarySearch(sorted, 1); others > 0 {
-		typical = sorted[(others-1)/2]
+// hideSuspects replaces the suspects' scores in sent, which follows l.Accounts, with the median of
+// the other scores, or with 0 if there are none.
+func hideSuspects(sent []float64, l *ledger.Ledger, suspects ledger.Labels) {
+	var others []float64
+	for i, a := range l.Accounts {
+		if suspects.ByID[a.ID] == "" {
+			others = append(others, sent[i])
+		}
 	}
-	for i, score := range scores {
-		if score == 1 {
-			scores[i] = typical
+	typical := 0.0
+	if others != nil {
+		slices.Sort(others)
+		typical = others[(len(others)-1)/2]
+	}
+	for i, a := range l.Accounts {
+		if suspects.ByID[a.ID] != "" {
+			sent[i] = typical
 		}
 	}
 }
@@ -136,7 +144,7 @@ func (m models) report(u *ui.UI, list []convert.Folder) {
 		folders.WarnOfChance(u, *quality, "the model of "+f.Bank)
 	}
 	if tooFew != nil {
-		u.Say("A model needs %d suspects and %[1]d other accounts, so the list alone gives the scores at %s.",
+		u.Say("A model needs %d suspects and %[1]d other accounts, so none is trained at %s.",
 			learn.MinReported, human.List(tooFew))
 	}
 }

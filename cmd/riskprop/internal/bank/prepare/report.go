@@ -50,8 +50,10 @@ func (o Options) report(u *ui.UI, r *convert.Result, trained models) error {
 		u.Say("To find accounts that behave like the suspects too, prepare again with --learn.")
 	}
 	if o.hidesSuspects() && r.Suspects() > 0 {
-		u.Say("The suspects' score of 1 is stored in private_score and stays in the bank. " +
-			"A suspect whose payments look risky to a model still sends a high score.")
+		u.Say("The suspects' score of 1 is stored in private_score and stays in the bank.")
+		if trained.count() > 0 {
+			u.Say("A suspect whose payments look risky to the model still sends a high score.")
+		}
 	}
 	u.Say("Wrote %s. To inspect it: riskprop check --data %s",
 		dir, human.ShellWord(filepath.Join(dir, r.Folders[0].Bank)))
