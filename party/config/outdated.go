@@ -53,8 +53,7 @@ func (s *Session) Notice() string {
 	if s.propagate.MaxRuns > 0 {
 		remedy += ". If a bank has already sent scores for the same covers, also raise max_runs"
 	}
-	return s.refusal(s.ID) + ": if all banks have sent their first scores, let them finish it. Otherwise, " +
-		"at every bank, " + remedy
+	return s.refusal(s.ID) + ": at every bank, " + remedy
 }
 
 // AsBegun returns s with the version that a member has signed, if s has the default version of

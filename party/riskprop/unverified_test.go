@@ -131,6 +131,9 @@ func TestUnverifiedSessionFinishesOnceItCounts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			forEarlierVersions(t, func(t *testing.T, b *banks) {
 				reach(t, b)
+				if err := b.dryRun(t, "run.yaml"); isRefusal(err) {
+					t.Errorf("the dry run refuses: %v", err)
+				}
 				wantBobsScore(t, &b.succeed(t, "run.yaml")["bob"].run.outcome)
 				b.wantSent(t, 1, "run")
 			})

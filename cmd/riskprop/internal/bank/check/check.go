@@ -176,7 +176,7 @@ func termsOf(u *ui.UI, path string) (terms, error) {
 	}
 	manifest, err := session.Propagation()
 	if notice := session.Notice(); err == nil && notice != "" {
-		u.Say("%s", notice)
+		u.Say("%s. If the session has begun, take this step only if riskprop status names it too.", notice)
 	}
 	return terms{PropagateManifest: manifest, fromFile: true, session: *session}, cmp.Or(err, session.CheckLines())
 }

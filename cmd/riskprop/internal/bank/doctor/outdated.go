@@ -18,7 +18,8 @@ func (c *checker) checkVersions(ctx context.Context, readable bool) {
 	if err != nil && path != "" {
 		c.unknown("version", "cannot check the session file: %v", err)
 	} else if err == nil && !session.CanStart() {
-		c.warn("version", "a session that has finished needs no step", "%s", session.Notice())
+		c.warn("version", "take this step only if riskprop status names it too: "+
+			"riskprop party still finishes a session in which all banks have sent scores", "%s", session.Notice())
 	}
 	v := c.party.Invitation
 	if v == nil {
