@@ -207,7 +207,7 @@ func (s *Session) disclosure() []string {
 		text = s.describeOpenShare()
 	case s.State == session.Ended:
 	case s.opening && s.manifest.AlertShare > 0:
-		text = "The selection of the alerts had begun, so members may know which accounts are alerts. " +
+		text = "The selection of the alerts had begun, so each bank may know which of its accounts rank highest. " +
 			"Scores are released only in the release round, within alert_share. Accounts announced: " + counts
 	case s.opening:
 		text = "Decryption had begun, so members may have received scores. Accounts announced: " + counts
