@@ -150,7 +150,8 @@ func TestAnyOutcomesKeepTheBudgetAndTheLimits(t *testing.T) {
 		}
 	}
 	if finished == 0 || outOfSteps == 0 || outOfComparisons == 0 {
-		t.Errorf("%d rankings finish, %d run out of steps, and %d of comparisons", finished, outOfSteps, outOfComparisons)
+		t.Errorf("%d rankings finish, %d run out of steps, and %d of comparisons",
+			finished, outOfSteps, outOfComparisons)
 	}
 }
 

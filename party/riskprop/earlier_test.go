@@ -15,8 +15,8 @@ import (
 	"riskprop/schema"
 )
 
-// A Party does not start sessions of versions 1 to 3, or of version 4 with alerts, so the helpers in
-// this file write them with the reducer alone. They leave no watermarks, run records or results.
+// A Party does not start sessions of versions 1 to 3, or of version 4 with alerts, so the helpers
+// in this file write them with the reducer alone. They leave no watermarks, run records or results.
 
 // earlierSession returns a session file of version 1 to 4 with the id "run". Version 4 has alerts.
 func earlierSession(version int) string {

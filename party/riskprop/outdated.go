@@ -10,10 +10,10 @@ import (
 	"riskprop/party/riskprop/internal/sent"
 )
 
-// This file has all that a bank does differently in an outdated session: one of versions 1 to 3, one
-// of version 4 with alerts, or one under an invitation of version 1. The rule is that a bank never
-// sends its first score in such a session. It may still read how the session ended. A bank that has
-// sent scores or recorded the run may finish, because another run would disclose more.
+// This file has all that a bank does differently in an outdated session: one of versions 1 to 3,
+// one of version 4 with alerts, or one under an invitation of version 1. The rule is that a bank
+// never sends its first score in such a session. It may still read how the session ended. A bank
+// that has sent scores or recorded the run may finish, because another run would disclose more.
 
 // outdatedError is returned if an outdated session cannot end without the bank's first score.
 type outdatedError string

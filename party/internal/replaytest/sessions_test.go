@@ -54,8 +54,8 @@ func must[T any](value T, err error) T {
 
 // eachFixture calls f for the key generation and propagation sessions of every protocol version in
 // package schema, so new versions and rounds are covered automatically. By default, only the latest
-// version is tested. Version 4 never is, since it has the alerts of version 3 and the other rounds of
-// version 5.
+// version is tested. Version 4 never is, since it has the alerts of version 3 and the other rounds
+// of version 5.
 func eachFixture(t *testing.T, members int, f func(*testing.T, *fixture)) {
 	roster, identities, err := partytest.Identities([]string{"alice", "bob", "charlie", "dave", "erin"}[:members]...)
 	if err != nil {

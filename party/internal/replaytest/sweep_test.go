@@ -28,8 +28,8 @@ func (s *fixture) distinctRounds() (rounds []round) {
 	return rounds
 }
 
-// Each plan lists the rounds that really follow it. The list includes only the first of the flags or
-// rank rounds, and starts after any search. Before the key generation it also omits that phase.
+// Each plan lists the rounds that really follow it. The list includes only the first of the flags
+// or rank rounds, and starts after any search. Before the key generation it also omits that phase.
 func TestPlansListTheFollowingRounds(t *testing.T) {
 	long.NoRace(t)
 	eachFixture(t, 3, func(t *testing.T, s *fixture) {

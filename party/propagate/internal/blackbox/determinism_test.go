@@ -164,8 +164,8 @@ func TestTwinsAndSchedulesWithAlerts(t *testing.T) {
 	}
 }
 
-// Bob crashes and restarts before and after each of his operations in the rounds that protocols 7 and
-// 8 add or change. The log and his result must be those of a session without faults.
+// Bob crashes and restarts before and after each of his operations in the rounds that protocols 7
+// and 8 add or change. The log and his result must be those of a session without faults.
 func TestCrashesInRoundsOfProtocols7And8(t *testing.T) {
 	long.Test(t)
 	const bob = 1

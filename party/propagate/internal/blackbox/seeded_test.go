@@ -75,8 +75,8 @@ func newSeededSession(t *testing.T, version uint8, ledgers []*ledger.Ledger,
 }
 
 // forEachOwnKeyVersion runs test for the oldest and the newest version whose sessions generate
-// their own key. Version 4 has the first one's alerts, and the other's remaining rounds. A sample has
-// only the newest version.
+// their own key. Version 4 has the first one's alerts, and the other's remaining rounds. A sample
+// has only the newest version.
 func forEachOwnKeyVersion(t *testing.T, test func(t *testing.T, version uint8)) {
 	for version := uint8(schema.ManifestVersion3); schema.VersionFeatures(version).OwnKey; version++ {
 		isNewest := !schema.VersionFeatures(version + 1).OwnKey
