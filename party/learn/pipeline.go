@@ -69,7 +69,7 @@ func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 		s.TooFew = err
 		accounts := month.Ledger.Accounts
 		if p.MeanScore > 0 {
-			accounts = withoutMarks(accounts, h.reported)
+			accounts = WithoutMarks(accounts, h.reported)
 		}
 		s.Scores, s.unmarked = scaleOwn(accounts, p.MeanScore)
 	case err != nil:

@@ -90,10 +90,10 @@ func oddsFloor(scores []float64) float64 {
 	return max(2*(zeros/n)*(sum/n), math.SmallestNonzeroFloat64)
 }
 
-// withoutMarks replaces the score of 1 that marks a reported account with the account's sent score
+// WithoutMarks replaces the score of 1 that marks a reported account with the account's sent score
 // (see [ledger.Account.Sent]). If that is also 1, it uses the median of the sent scores that are
 // not marks. It does not modify accounts. The ids in reported must be sorted.
-func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account {
+func WithoutMarks(accounts []ledger.Account, reported []string) []ledger.Account {
 	var sent []float64
 	for _, a := range accounts {
 		if _, found := slices.BinarySearch(reported, a.ID); !found || a.Sent() < 1 {

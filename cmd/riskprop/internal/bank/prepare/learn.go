@@ -78,7 +78,12 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder, hide boo
 		return t, err
 	}
 	if scoring.Model == nil {
-		hideSuspects(scoring.Sent, features.Ledger, labels)
+		for i, a := range learn.WithoutMarks(features.Ledger.Accounts, slices.Sorted(slices.Values(f.Suspects))) {
+			scoring.Sent[i] = a.Sent()
+		}
+		if t.Suspects == len(scoring.Sent) { // no other account has a score to send in their place
+			clear(scoring.Sent)
+		}
 		t.silent = slices.Max(scoring.Sent) == 0
 	}
 	accounts, reasons, err := scoring.Files(input.Accounts)
@@ -92,27 +97,6 @@ func train(ctx context.Context, u *ui.UI, dir string, f convert.Folder, hide boo
 	}
 	files = append(files, disk.File{Path: store.AccountsFile, Data: accounts})
 	return t, disk.Output{Dir: dir, Private: true}.Write(files...)
-}
-
-// hideSuspects replaces the suspects' scores in sent, which follows l.Accounts, with the median of
-// the other scores, or with 0 if there are none.
-func hideSuspects(sent []float64, l *ledger.Ledger, suspects ledger.Labels) {
-	var others []float64
-	for i, a := range l.Accounts {
-		if suspects.ByID[a.ID] == "" {
-			others = append(others, sent[i])
-		}
-	}
-	typical := 0.0
-	if others != nil {
-		slices.Sort(others)
-		typical = others[(len(others)-1)/2]
-	}
-	for i, a := range l.Accounts {
-		if suspects.ByID[a.ID] != "" {
-			sent[i] = typical
-		}
-	}
 }
 
 // count returns the number of banks that have a model.
