@@ -122,10 +122,13 @@ func checkImport(folder, path string) error {
 
 // checkLayers returns an error if folder may not import target, another folder of this module.
 func checkLayers(folder, target string) error {
-	const cli, engine = "cmd/riskprop/internal/cli", "cmd/riskprop/internal/engine"
+	const cli = "cmd/riskprop/internal/cli"
+	isEngine := func(folder string) bool {
+		return isWithinAny(folder, []string{"cmd/riskprop/internal/engine", "cmd/riskprop/internal/convert"})
+	}
 	top, _, _ := strings.Cut(folder, "/")
 	from, to := layerOf(folder), layerOf(target)
-	isCommand := isWithin(target, "cmd/riskprop") && !isWithinAny(target, []string{cli, engine})
+	isCommand := isWithin(target, "cmd/riskprop") && !isWithin(target, cli) && !isEngine(target)
 	switch {
 	case to > from:
 		return fmt.Errorf("the layer %q is below %q", layers()[from].name, layers()[to].name)
@@ -137,7 +140,7 @@ func checkLayers(folder, target string) error {
 		return errors.New("the driver must work with any log and protocol")
 	case isCommand && folder != cli && !isWithin(target, folder):
 		return errors.New("only the command line may import a command")
-	case isWithin(folder, engine) && isWithin(target, cli):
+	case isEngine(folder) && isWithin(target, cli):
 		return errors.New("engines must not use flags or the terminal")
 	}
 	return nil
@@ -199,7 +202,8 @@ func TestForbiddenImports(t *testing.T) {
 		{internal + "cli", "github.com/vmihailenco/msgpack/v5"},
 		{internal + "bank/check", "riskprop/" + internal + "bank/doctor"},
 		{internal + "cli/ui", "riskprop/" + internal + "bank/participate"},
-		{internal + "engine/tables", "riskprop/" + internal + "cli/ui"},
+		{internal + "engine/monitor", "riskprop/" + internal + "cli/ui"},
+		{internal + "convert/cell", "riskprop/" + internal + "cli/ui"},
 	} {
 		if checkImport(test.folder, test.path) == nil {
 			t.Errorf("%s may import %s, want an error", test.folder, test.path)

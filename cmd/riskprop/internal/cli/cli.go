@@ -26,7 +26,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/consortium/status"
-	"riskprop/cmd/riskprop/internal/engine/convert/preset"
+	"riskprop/cmd/riskprop/internal/convert/preset"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
 	"riskprop/cmd/riskprop/internal/operator/logadmin"
 	"riskprop/crypto/modular"

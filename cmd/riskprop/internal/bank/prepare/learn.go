@@ -11,7 +11,7 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/cmd/riskprop/internal/convert"
 	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"

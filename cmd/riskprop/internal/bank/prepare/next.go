@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/cmd/riskprop/internal/convert"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/learn"

@@ -10,7 +10,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/cmd/riskprop/internal/convert"
 	"riskprop/party/config"
 	"riskprop/party/store"
 )

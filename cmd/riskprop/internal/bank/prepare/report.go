@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/cmd/riskprop/internal/convert"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/store"
