@@ -80,9 +80,9 @@ func allowedImporters() map[string]string {
 			"cmd/riskprop/internal/evaluator/evaluate",
 		"filippo.io/age":                     "party/config",
 		"github.com/klauspost/compress/s2":   "bus/jet",
-		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/engine/tables",
-		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables party/store",
-		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/engine/tables",
+		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/convert/tables",
+		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/convert/tables party/store",
+		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/convert/tables",
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/convert/cell"
 	"riskprop/cmd/riskprop/internal/convert/columns"
 	"riskprop/cmd/riskprop/internal/convert/sniff"
-	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/cmd/riskprop/internal/convert/tables"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"

@@ -12,7 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/convert/columns"
 	"riskprop/cmd/riskprop/internal/convert/preset"
 	"riskprop/cmd/riskprop/internal/convert/sniff"
-	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/cmd/riskprop/internal/convert/tables"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"

@@ -7,7 +7,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/cmd/riskprop/internal/convert/tables"
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/ledger/tabular"

@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/cmd/riskprop/internal/convert/tables"
 	"riskprop/party/ledger/tabular"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/cmd/riskprop/internal/convert/tables"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"

@@ -7,7 +7,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/convert/cell"
 	"riskprop/cmd/riskprop/internal/convert/columns"
-	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/cmd/riskprop/internal/convert/tables"
 	"riskprop/party/ledger"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/convert/cell"
-	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/cmd/riskprop/internal/convert/tables"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
