@@ -8,7 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
-	"riskprop/cmd/riskprop/internal/engine/infer"
+	"riskprop/cmd/riskprop/internal/evaluator/evaluate/infer"
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/cmd/riskprop/internal/engine/infer"
+	"riskprop/cmd/riskprop/internal/evaluator/evaluate/infer"
 	"riskprop/party/human"
 )
 
