@@ -10,8 +10,8 @@ import (
 	"runtime"
 
 	"riskprop/cmd/riskprop/internal/cli/folders"
-	"riskprop/cmd/riskprop/internal/engine/naive"
 	"riskprop/cmd/riskprop/internal/engine/usage"
+	"riskprop/cmd/riskprop/internal/evaluator/bench/naive"
 	"riskprop/crypto/fixed"
 	"riskprop/party/client"
 	"riskprop/party/config"
