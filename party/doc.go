@@ -28,6 +28,7 @@
 //   - [riskprop/party/month] interprets the events by which banks agree to start a month. It only
 //     reads them; riskprop.Month does a bank's monthly work. [riskprop/party/month/alarm] defines
 //     the findings that hold a month back.
+//   - [riskprop/party/month/step] decides a bank's next step in a month.
 //   - [riskprop/party/plain] computes the same scores without encryption.
 //   - [riskprop/schema] defines the records, their subjects and their signatures.
 //

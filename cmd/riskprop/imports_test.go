@@ -26,7 +26,7 @@ func layers() []struct{ name, roots string } {
 			party/dates party/human party/parallel party/internal/snapshot
 			party/partytest/long party/partytest/hermetic`},
 		{"core", `party/. party/keygen party/propagate party/month party/ledger party/plain party/partytest
-			party/internal/job party/internal/step party/internal/mangled`},
+			party/internal/job party/internal/mangled`},
 		{"driver", "party/node"},
 		{"services", "party"},
 		{"results", "party/analysis party/internal/page"},

@@ -11,7 +11,7 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/sent"
 	"riskprop/party/store"
 )

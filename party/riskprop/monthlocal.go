@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"riskprop/party/human"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/party/node"
 )
 

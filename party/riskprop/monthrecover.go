@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/party/store"
 	"riskprop/schema"
 )

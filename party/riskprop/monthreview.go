@@ -9,9 +9,9 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/internal/step"
 	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
+	"riskprop/party/month/step"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/inputs"
 	"riskprop/party/riskprop/internal/monthreport"

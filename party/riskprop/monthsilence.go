@@ -7,8 +7,8 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/human"
-	"riskprop/party/internal/step"
 	"riskprop/party/month"
+	"riskprop/party/month/step"
 	"riskprop/schema"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 )
 
 // keptCopy matches the name of a kept copy, and captures the table's base name and extension. A

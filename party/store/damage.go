@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 )
 
 // CheckData returns an error if any of the named files in the data folder dir is missing or differs

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"riskprop/bus/disk"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/schema"
 )
 

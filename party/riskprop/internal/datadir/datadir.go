@@ -15,7 +15,7 @@ import (
 	"riskprop/party/cache"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/store"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/store"
 )

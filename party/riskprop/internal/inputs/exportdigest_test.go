@@ -11,7 +11,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/export"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/store"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/store"
 )

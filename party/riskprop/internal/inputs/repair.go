@@ -12,8 +12,8 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/config"
-	"riskprop/party/internal/step"
 	"riskprop/party/month/alarm"
+	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/store"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"riskprop/party/export"
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/store"
 )

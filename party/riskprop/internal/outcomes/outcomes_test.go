@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"riskprop/party/config"
-	"riskprop/party/internal/step"
 	"riskprop/party/ledger"
+	"riskprop/party/month/step"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/store"

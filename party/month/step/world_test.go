@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"riskprop/party/internal/step"
 	"riskprop/party/month"
+	"riskprop/party/month/step"
 	"riskprop/schema"
 )
 

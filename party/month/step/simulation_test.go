@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/party/internal/step"
+	"riskprop/party/month/step"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )

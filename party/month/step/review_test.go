@@ -3,8 +3,8 @@ package step_test
 import (
 	"testing"
 
-	"riskprop/party/internal/step"
 	"riskprop/party/month"
+	"riskprop/party/month/step"
 	"riskprop/schema"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"riskprop/party/internal/step"
 	"riskprop/party/month"
+	"riskprop/party/month/step"
 	"riskprop/schema"
 )
 

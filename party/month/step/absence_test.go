@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"riskprop/party/internal/step"
 	"riskprop/party/month"
+	"riskprop/party/month/step"
 	"riskprop/schema"
 )
 

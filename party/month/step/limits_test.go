@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/party/internal/step"
 	"riskprop/party/month"
+	"riskprop/party/month/step"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )

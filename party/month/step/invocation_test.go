@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"riskprop/party/internal/step"
 	"riskprop/party/month"
 	"riskprop/party/month/alarm"
+	"riskprop/party/month/step"
 	"riskprop/schema"
 )
 
