@@ -12,7 +12,7 @@ import (
 
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 var update = flag.Bool("update", false, "rewrite the embedded files")

@@ -29,7 +29,7 @@
 //     reads them; riskprop.Month does a bank's monthly work. [riskprop/party/month/alarm] defines
 //     the findings that hold a month back.
 //   - [riskprop/party/month/step] decides a bank's next step in a month.
-//   - [riskprop/party/plain] computes the same scores without encryption.
+//   - [riskprop/party/propagate/plain] computes the same scores without encryption.
 //   - [riskprop/schema] defines the records, their subjects and their signatures.
 //
 // Running them:

@@ -51,7 +51,7 @@ func exceptions() []exception {
 		{"party/ledger", floating, "the scores of a bank's files"},
 		{"party/ledger decimals", floatText, "the file with the results"},
 		{"party/ledger/internal/idtable", outside, "seeds its hash as a map does; it cannot list its ids"},
-		{"party/plain", floating, "the reference for the encrypted computation"},
+		{"party/propagate/plain", floating, "the reference for the encrypted computation"},
 		{"party/parallel", parallel, "spreads work over all processors; results do not depend on how many"},
 		{"party/parallel", outside, "asks for the number of processors"},
 		{"party/parallel Ordered", channel, "results are yielded in order"},
@@ -92,7 +92,7 @@ func listPackages(t *testing.T) packageList {
 	t.Helper()
 	const format = `{{.ImportPath}}|{{.Export}}|{{.Dir}}|{{join .GoFiles ","}}`
 	args := []string{"list", "-export", "-deps", "-f", format, "riskprop/schema", "riskprop/crypto/...",
-		"riskprop/party", "riskprop/party/keygen/...", "riskprop/party/propagate", "riskprop/party/ledger/...", "riskprop/party/plain",
+		"riskprop/party", "riskprop/party/keygen/...", "riskprop/party/propagate", "riskprop/party/ledger/...", "riskprop/party/propagate/plain",
 		"time", "math/rand/v2", "crypto/rand", "maps", "sync", "os", "runtime", "crypto/ed25519", "strconv"}
 	command := hermetic.Go(args...)
 	command.Stderr = os.Stderr

@@ -25,7 +25,7 @@ func layers() []struct{ name, roots string } {
 		{"base", `schema crypto exampledata party/ledger/tabular party/ledger/internal party/ledger/warning
 			party/dates party/human party/parallel party/internal/snapshot
 			party/partytest/long party/partytest/hermetic`},
-		{"core", `party/. party/keygen party/propagate party/month party/ledger party/plain party/partytest
+		{"core", `party/. party/keygen party/propagate party/month party/ledger party/partytest
 			party/internal/job party/internal/mangled`},
 		{"driver", "party/node"},
 		{"services", "party"},

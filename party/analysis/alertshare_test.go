@@ -9,7 +9,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

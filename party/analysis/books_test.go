@@ -22,7 +22,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/party/store"
 	"riskprop/schema"
 )

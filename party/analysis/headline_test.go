@@ -12,7 +12,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/party/store"
 	"riskprop/schema"
 )

@@ -11,7 +11,7 @@ import (
 
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // randomResult returns the result for a bank with random payments. That bank and each of the other

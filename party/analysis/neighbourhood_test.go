@@ -11,7 +11,7 @@ import (
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // network indexes a compact ledger's edges by this bank's accounts.

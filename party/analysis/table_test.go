@@ -11,7 +11,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // banks lists the member banks of the small test fixtures.

@@ -12,7 +12,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/crypto/sample"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // selection specifies which of the party's accounts have their final scores opened (decrypted); see

@@ -16,8 +16,8 @@ import (
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/plain"
 	"riskprop/party/propagate"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

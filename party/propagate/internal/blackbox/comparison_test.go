@@ -12,7 +12,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

@@ -10,7 +10,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

@@ -14,8 +14,8 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/plain"
 	"riskprop/party/propagate"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

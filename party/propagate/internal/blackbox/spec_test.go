@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // The tests in this file check properties of the scores in complete encrypted sessions; see

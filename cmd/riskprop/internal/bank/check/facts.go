@@ -6,7 +6,7 @@ import (
 
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // facts holds the statistics of one bank's data, and is that bank's entry in the JSON report.

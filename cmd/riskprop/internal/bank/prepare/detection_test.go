@@ -23,7 +23,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/party/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 func TestLargestError(t *testing.T) {

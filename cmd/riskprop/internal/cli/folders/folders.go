@@ -20,7 +20,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/party/riskprop"
 	"riskprop/party/store"
 	"riskprop/schema"

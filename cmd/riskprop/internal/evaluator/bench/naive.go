@@ -18,8 +18,8 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/local"
-	"riskprop/party/plain"
 	"riskprop/party/propagate"
+	"riskprop/party/propagate/plain"
 )
 
 // sampleSize is the number of accounts used to time the naive implementation. It applies to three

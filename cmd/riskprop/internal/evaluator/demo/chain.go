@@ -9,7 +9,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // iterationsShown is the most iterations that showChain prints, so that its table fits in 80

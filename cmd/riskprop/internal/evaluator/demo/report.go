@@ -13,7 +13,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/party/riskprop"
 )
 

@@ -8,7 +8,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // variant is one combination of scenario, [View] and [Setting] to evaluate.

@@ -13,7 +13,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // grouping holds the statistics for one way of grouping a method's alerts into cases. The Figures

@@ -10,7 +10,7 @@ import (
 
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 const (

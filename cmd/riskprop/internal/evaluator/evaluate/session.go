@@ -12,7 +12,7 @@ import (
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // outcome holds the figures measured for one row on one network. A figure that does not apply is

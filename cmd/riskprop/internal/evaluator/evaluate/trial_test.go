@@ -15,7 +15,7 @@ import (
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 func generate(t *testing.T, accounts int, reported float64) *data {

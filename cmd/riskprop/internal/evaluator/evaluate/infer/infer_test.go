@@ -16,7 +16,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	_ "riskprop/party/partytest/hermetic"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 	"riskprop/schema"
 )
 

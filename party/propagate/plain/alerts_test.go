@@ -10,7 +10,7 @@ import (
 	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 // randomBanks returns three ledgers of 40 accounts each. scores formats an account's risk_score and

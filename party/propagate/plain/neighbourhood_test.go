@@ -8,7 +8,7 @@ import (
 
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
-	"riskprop/party/plain"
+	"riskprop/party/propagate/plain"
 )
 
 const size = 12 // number of accounts; account a belongs to bank a mod 3
