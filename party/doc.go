@@ -43,12 +43,12 @@
 //
 // A bank's data:
 //
-//   - [riskprop/party/export] converts a bank's exported tables in a child process.
+//   - [riskprop/party/bank/export] converts a bank's exported tables in a child process.
 //   - [riskprop/party/ledger/tabular] and [riskprop/party/dates] parse tables and dates.
 //   - [riskprop/party/ledger/warning] defines the warnings about them, and which may be logged.
-//   - [riskprop/party/learn] computes initial scores from a model of past reports.
-//   - [riskprop/party/cache] keeps parsed ledgers and training features.
-//   - [riskprop/party/store] knows the names and formats of the files that a bank keeps.
+//   - [riskprop/party/bank/learn] computes initial scores from a model of past reports.
+//   - [riskprop/party/bank/cache] keeps parsed ledgers and training features.
+//   - [riskprop/party/bank/store] knows the names and formats of the files that a bank keeps.
 //   - [riskprop/exampledata] provides example banks and generates larger ones.
 //
 // The log:

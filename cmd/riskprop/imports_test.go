@@ -81,7 +81,7 @@ func allowedImporters() map[string]string {
 		"filippo.io/age":                     "party/config",
 		"github.com/klauspost/compress/s2":   "bus/jet",
 		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/convert/tables",
-		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/convert/tables party/store",
+		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/convert/tables party/bank/store",
 		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/convert/tables",
 	}
 }

@@ -13,9 +13,9 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // TestWalkthrough runs the commands in docs/data.md and checks the scores that the page shows.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/store"
 )
 
 func TestAskedFindsOnlyRealDifferences(t *testing.T) {

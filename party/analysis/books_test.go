@@ -18,12 +18,12 @@ import (
 	"time"
 
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate/plain"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

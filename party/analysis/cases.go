@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"riskprop/party/analysis/internal/cases"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/warning"
 	"riskprop/party/parallel"
-	"riskprop/party/store"
 )
 
 // Case is a group of alerts to be investigated together; see [cases.Find].

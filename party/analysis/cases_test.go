@@ -10,13 +10,13 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
-	"riskprop/party/store"
 )
 
 // DataFolder returns a stored run's input folder, for use with [Read]. The argument is the run's

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // The values of [EarnedMonth.State].

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // testBank simulates a bank's monthly runs. Its account ids are single letters, and its default

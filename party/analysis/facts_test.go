@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

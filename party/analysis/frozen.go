@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-	"riskprop/party/store"
 )
 
 // frozen is the content of a [store.FrozenFile]. For a local report it lists no alerts.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 // riskSource identifies the largest source of an account's score.

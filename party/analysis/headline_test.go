@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate/plain"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

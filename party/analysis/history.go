@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // History holds what a bank's earlier reports have stored. The zero value is empty.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 // labelledPage returns the November 2026 report and the label warnings, given the space-separated

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // listing records which accounts the reports of a month have listed as alerts, so that an outcome

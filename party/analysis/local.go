@@ -7,8 +7,8 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis/internal/htmlreport"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

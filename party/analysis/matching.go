@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/store"
 )
 
 // Match summarizes how well this bank's edges match the edges of one peer; see [ledger.PeerMatch].

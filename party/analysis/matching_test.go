@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 func TestNearlyAllAmountsDiffer(t *testing.T) {

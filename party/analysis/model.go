@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/store"
 )
 
 // cause is a behaviour that raised a model's score, together with the behaviour's level, such as

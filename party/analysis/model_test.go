@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 // Only the highest scores have rows in reasons.csv, but the model gave the others too.

@@ -1,6 +1,6 @@
 package analysis
 
-import "riskprop/party/store"
+import "riskprop/party/bank/store"
 
 // tableReader returns the text of the table at path.
 type tableReader func(path string) ([]byte, error)

@@ -8,10 +8,10 @@ import (
 
 	"riskprop/party/analysis/internal/cases"
 	"riskprop/party/analysis/internal/htmlreport"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-	"riskprop/party/store"
 )
 
 // Limits on the lists shown for each case, which keep report.html small even for large data sets.

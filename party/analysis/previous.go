@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-	"riskprop/party/store"
 )
 
 // Previous describes the run that precedes a result.

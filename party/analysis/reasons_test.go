@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // factSentence matches the sentence that describes one behaviour of an account. In its template,

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 var (

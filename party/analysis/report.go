@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"sync"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // Options holds the inputs of a [Report] besides its result. The zero value is valid.

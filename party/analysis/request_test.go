@@ -14,12 +14,12 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/propagate/plain"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/store"
 )
 
 // maxRequest is the size limit for a request file, in bytes.

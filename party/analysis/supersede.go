@@ -7,7 +7,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis/internal/htmlreport"
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 	"riskprop/schema"
 )
 

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // Listings ties outcomes to the alerts that a bank's monthly reports have listed. A report's

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // play takes the given steps. A step such as "03" reports that month of 2026 with the alerts a and

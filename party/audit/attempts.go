@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

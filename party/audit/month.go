@@ -9,13 +9,13 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/month"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"riskprop/party/audit/internal/register"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

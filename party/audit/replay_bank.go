@@ -8,6 +8,7 @@ import (
 
 	"riskprop/crypto/seal"
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/keygen"
@@ -15,7 +16,6 @@ import (
 	"riskprop/party/node"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -13,6 +13,7 @@ import (
 	"riskprop/bus"
 	"riskprop/crypto/fixed"
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
@@ -20,7 +21,6 @@ import (
 	"riskprop/party/node"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

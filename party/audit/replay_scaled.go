@@ -8,11 +8,11 @@ import (
 	"riskprop/bus"
 	"riskprop/crypto/fixed"
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
-	"riskprop/party/store"
 )
 
 // rematch replays the rounds in which the member matched its edges with the other banks, and

@@ -16,11 +16,11 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
 	"riskprop/party/audit/internal/heads"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/keygen"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -16,10 +16,10 @@ import (
 	"riskprop/party"
 	"riskprop/party/audit/internal/heads"
 	"riskprop/party/audit/internal/register"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -14,11 +14,11 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/archive"
 	"riskprop/party/audit/internal/register"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
-	"riskprop/party/store"
 )
 
 // collector opens and scans the logs and files from which a register is built.

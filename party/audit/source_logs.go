@@ -9,9 +9,9 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/party/audit/internal/register"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/store"
 )
 
 func liveSource(p *config.Party, known *config.Consortium, log *jet.Log, name string) *source {

@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/dates"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/store"
 )
 
 const (

@@ -3,8 +3,8 @@ package config
 import (
 	"fmt"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
-	"riskprop/party/store"
 )
 
 // CheckComplete returns an error if the data folder dir is known to differ from what riskprop

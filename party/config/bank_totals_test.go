@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 const wholeTransactions = "id_source,bank_source,id_destination,bank_destination,amount,kind\n" +

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger/ledgertest"
-	"riskprop/party/store"
 )
 
 // A bank's files are read in several passes, so reading must fail if a file changes between them.

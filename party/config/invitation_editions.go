@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/dates"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

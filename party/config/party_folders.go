@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 	"riskprop/schema"
 )
 

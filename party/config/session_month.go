@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/dates"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

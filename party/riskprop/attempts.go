@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"riskprop/bus"
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 	"riskprop/schema"
 )
 

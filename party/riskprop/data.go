@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/party/cache"
+	"riskprop/party/bank/cache"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"

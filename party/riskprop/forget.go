@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/riskprop/internal/inputs"
 	"riskprop/party/riskprop/internal/outcomes"
-	"riskprop/party/store"
 )
 
 // Erasure lists the files that [Forget] deletes and keeps at a bank. It contains no account ids.

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/riskprop/internal/datadir"
-	"riskprop/party/store"
 )
 
 // writtenByRiskprop returns sample riskprop files for 2020-01 and 2020-03, as a map from path to

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"riskprop/bus/jet"
+	"riskprop/party/bank/store"
 	"riskprop/party/dates"
 	"riskprop/party/ledger"
 	"riskprop/party/session"
-	"riskprop/party/store"
 )
 
 // hasBegun reports whether the watermark file or the log shows that this member has begun the

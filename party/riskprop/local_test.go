@@ -13,10 +13,10 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
-	"riskprop/party/store"
 )
 
 // Unset Parameters fields must select the command's defaults, which were used to compute

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"sync"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/month"
-	"riskprop/party/store"
 )
 
 // Month is a bank's work for one month, from the export to the report: see docs/monthly.md.

@@ -7,12 +7,12 @@ import (
 	"fmt"
 
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/month"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/inputs"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

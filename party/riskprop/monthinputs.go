@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/sent"
-	"riskprop/party/store"
 )
 
 // settings is a snapshot of a month's configuration and invitation, used to detect changes.

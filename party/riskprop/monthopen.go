@@ -5,12 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/month"
 	"riskprop/party/riskprop/internal/inputs"
 	"riskprop/party/riskprop/internal/sent"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/month/step"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

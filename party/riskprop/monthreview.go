@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger/warning"
@@ -17,7 +18,6 @@ import (
 	"riskprop/party/riskprop/internal/monthreport"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
-	"riskprop/party/store"
 )
 
 // monthReview shows a person the warnings and alarms of a month, and records their acceptance.

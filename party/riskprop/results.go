@@ -13,13 +13,13 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/monthreport"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

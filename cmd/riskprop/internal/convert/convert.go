@@ -54,9 +54,9 @@ import (
 	"runtime/debug"
 
 	"riskprop/cmd/riskprop/internal/convert/columns"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // Job describes a conversion.

@@ -18,9 +18,9 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/convert/preset"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the presets come to anew")

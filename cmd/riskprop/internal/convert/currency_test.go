@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 func TestCurrencyOfTheResult(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"riskprop/cmd/riskprop/internal/convert/cell"
 	"riskprop/cmd/riskprop/internal/convert/columns"
 	"riskprop/cmd/riskprop/internal/convert/tables"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // Doubt is a finding which means that the sums are wrong, unless the user rejects it.

@@ -5,7 +5,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 	"riskprop/schema"
 )
 

@@ -17,11 +17,11 @@ import (
 	"time"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/parallel"
-	"riskprop/party/store"
 )
 
 // noPayer is the placeholder account id for an unknown payer.

@@ -14,11 +14,11 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"riskprop/cmd/riskprop/internal/convert/tables"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/month/alarm"
-	"riskprop/party/store"
 )
 
 // reconcile computes the totals of bank. If previous names a folder, it compares the result with

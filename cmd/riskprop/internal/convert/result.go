@@ -4,7 +4,7 @@ import (
 	"math/big"
 
 	"riskprop/cmd/riskprop/internal/convert/cell"
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 // Result summarizes a conversion's input and output.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/store"
 )
 
 // files maps paths to table contents. @A is replaced by one of the bank's accounts, and @B by an

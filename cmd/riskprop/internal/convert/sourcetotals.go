@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // sourceTotal sums the rows read from one source, across all its layouts.

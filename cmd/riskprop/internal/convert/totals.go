@@ -7,9 +7,9 @@ import (
 	"math/bits"
 	"strconv"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/store"
 )
 
 // total is a row count and a sum of amounts, which may exceed 64 bits.

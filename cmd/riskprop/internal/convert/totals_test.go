@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 func parseRat(t *testing.T, text string) *big.Rat {

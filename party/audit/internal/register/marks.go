@@ -12,10 +12,10 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/audit/internal/heads"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

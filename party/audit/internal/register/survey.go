@@ -11,11 +11,11 @@ import (
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/audit/internal/heads"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

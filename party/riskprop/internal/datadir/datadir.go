@@ -12,12 +12,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"riskprop/party/cache"
+	"riskprop/party/bank/cache"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 // Folders gives one invocation access to a bank's monthly data folders.

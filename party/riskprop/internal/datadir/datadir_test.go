@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/month/step"
 	_ "riskprop/party/partytest/hermetic"
-	"riskprop/party/store"
 )
 
 const month = "2025-01"

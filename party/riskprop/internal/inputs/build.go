@@ -10,13 +10,13 @@ import (
 	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/month/alarm"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/sent"
-	"riskprop/party/store"
 )
 
 // Builder prepares the data for a month and for the earlier months on which it depends.

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/export"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // readExperience reads the experience files (model summaries) shared by the month's member banks.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/party/export"
-	"riskprop/party/store"
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/store"
 )
 
 // list lists month's export files, with modification times adjusted by [Exports.backdate].

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/export"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 // ExportDir returns the folder into which the bank puts a month's export.

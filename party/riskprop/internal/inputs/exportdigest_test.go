@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/export"
 	"riskprop/party/month/step"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 // The expected digests come from release 0.3.0. They are stored in monthly.json, so they must never

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/datadir"
-	"riskprop/party/store"
 )
 
 // baseline returns the data folder with which month's export is compared: the folder of the latest

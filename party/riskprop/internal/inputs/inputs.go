@@ -17,14 +17,14 @@ import (
 	"fmt"
 
 	"riskprop/party/analysis"
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/export"
 	"riskprop/party/ledger"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
-	"riskprop/party/store"
 )
 
 // Options specify the month that a [Reader] or [Builder] works on and the location of its files.

@@ -3,10 +3,10 @@ package inputs
 import (
 	"slices"
 
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/internal/mangled"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // trainableReports returns the reports whose month has data to train on.

@@ -8,15 +8,15 @@ import (
 	"path/filepath"
 	"sync"
 
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
-	"riskprop/party/export"
 	"riskprop/party/human"
 	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/sent"
-	"riskprop/party/store"
 )
 
 // findings holds the problems that converting an export has revealed. The fields are saved in the

@@ -11,11 +11,11 @@ import (
 	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/month/alarm"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 // describeFiles returns the value of step.Record.Written for the data in dir.

@@ -8,17 +8,17 @@ import (
 	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/month/alarm"
 	"riskprop/party/month/step"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

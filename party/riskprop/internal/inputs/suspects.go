@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/party/export"
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/store"
 	"riskprop/party/month/step"
 	"riskprop/party/riskprop/internal/datadir"
-	"riskprop/party/store"
 )
 
 // Missing lists missing training inputs. It checks the labels file and each earlier month that has

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -18,7 +19,6 @@ import (
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
-	"riskprop/party/store"
 )
 
 // Local maintains a report computed from the bank's own data while a month has no joint result. The

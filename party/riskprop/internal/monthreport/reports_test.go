@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
 	"riskprop/party/riskprop/internal/outcomes"
-	"riskprop/party/store"
 )
 
 // An earlier month's edited scores are no input any more, but the digest that release 0.8.0

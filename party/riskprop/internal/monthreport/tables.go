@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 func (w *Writer) tables(month store.Month) store.Tables {

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/human"
 	"riskprop/party/ledger/warning"
-	"riskprop/party/store"
 )
 
 // Notifier adds redaction and deduplication to hooks. The zero value is silent.

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/datadir"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 // eventMonth returns the month of e's date, or "" if it has none.

@@ -7,10 +7,10 @@ import (
 	"os"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 func digestOf(forgotten config.Forgotten) string {

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 type testBank struct {

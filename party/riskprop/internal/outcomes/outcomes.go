@@ -15,11 +15,11 @@ import (
 	"strconv"
 	"time"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/warning"
 	"riskprop/party/month/alarm"
-	"riskprop/party/store"
 )
 
 // State summarizes the parsed labels. It is convertible to riskprop.LabelState, which documents the

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/month/step"
 	_ "riskprop/party/partytest/hermetic"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 // TestVersionsOfTheLabels reads successive versions of a labels file, each with a new Reader. In

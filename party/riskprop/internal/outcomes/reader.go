@@ -12,12 +12,12 @@ import (
 	"strings"
 	"sync"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/mangled"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop/internal/notify"
-	"riskprop/party/store"
 )
 
 // Reader tracks changes to a bank's labels during one invocation. Read is safe for concurrent use.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // maxWithdrawn limits how many withdrawn reports are listed. If more than this disappear, the

@@ -5,8 +5,8 @@ import (
 	"io/fs"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/store"
 )
 
 // Adopt merges a bank's watermarks and run records from dir into the bank's state folder. It never

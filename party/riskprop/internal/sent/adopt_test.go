@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/store"
 )
 
 func TestAdoptKeepsTheStricterWatermark(t *testing.T) {

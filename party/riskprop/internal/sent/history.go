@@ -17,8 +17,8 @@ import (
 	"io/fs"
 	"slices"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	_ "riskprop/party/partytest/hermetic"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

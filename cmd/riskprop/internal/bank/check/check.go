@@ -22,12 +22,12 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
-	"riskprop/party/cache"
+	"riskprop/party/bank/cache"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

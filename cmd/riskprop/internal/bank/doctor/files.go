@@ -17,9 +17,9 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/store"
 )
 
 // checkConfiguration reads the party's configuration, which the remaining checks need.

@@ -10,11 +10,11 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

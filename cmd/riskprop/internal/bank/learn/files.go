@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"riskprop/party/bank/learn"
 	"riskprop/party/config"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/google/differential-privacy/go/v3/noise"
 	"gonum.org/v1/gonum/stat"
 
-	"riskprop/party/learn"
+	"riskprop/party/bank/learn"
 )
 
 // The noise sampler cannot be seeded, so the tolerances exceed eight standard errors to avoid

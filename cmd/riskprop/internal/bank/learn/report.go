@@ -7,11 +7,11 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/store"
 )
 
 // report is the command's JSON output.

@@ -14,12 +14,12 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/cache"
+	"riskprop/party/bank/cache"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // job holds the options, UI and loaded inputs of one invocation.

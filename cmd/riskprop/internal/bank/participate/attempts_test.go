@@ -9,10 +9,10 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party"
+	"riskprop/party/bank/store"
 	"riskprop/party/month"
 	"riskprop/party/node"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/bank/store"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
-	"riskprop/party/store"
 )
 
 // Cache entries are reused by later months, do not affect results, and eventually expire.

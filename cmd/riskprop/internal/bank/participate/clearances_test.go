@@ -15,8 +15,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/bank/store"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // casework follows the investigation of one of alice's months.

@@ -7,8 +7,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // runAndDecide runs month at all banks, and reports six of alice's alerts with the given date.

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/bank/store"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // addStatuses gives alice's payments of month the status booked, and appends a cash deposit with

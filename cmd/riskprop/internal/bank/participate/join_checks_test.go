@@ -11,9 +11,9 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 const sentInvitation = "operator/invitation.txt"

@@ -10,13 +10,13 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/audit"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/month"
 	"riskprop/party/node"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 	"riskprop/party/session"
-	"riskprop/party/store"
 )
 
 // interruptParty runs alice's side of the session in file until the named round begins.

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/bank/export"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/export"
 	"riskprop/party/month/alarm"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // payments returns 100 CSV rows with distinct accounts. With too few accounts, no alarm is raised.

@@ -19,12 +19,12 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/exampledata"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate/plain"
-	"riskprop/party/store"
 )
 
 var fullDetection = flag.Bool("full-detection", false,

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/clitest"
-	"riskprop/party/export"
+	"riskprop/party/bank/export"
 	"riskprop/party/month/alarm"
 	"riskprop/party/partytest/long"
 )

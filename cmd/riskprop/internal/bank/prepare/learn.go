@@ -12,10 +12,10 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/convert"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // training describes the outcome of --learn at one bank.

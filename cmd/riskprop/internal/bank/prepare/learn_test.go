@@ -18,8 +18,8 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/bank/store"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 // writeTrial writes payments.csv, mapping.yaml and list.csv into a new working directory. Each of

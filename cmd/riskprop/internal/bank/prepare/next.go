@@ -10,11 +10,11 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/convert"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

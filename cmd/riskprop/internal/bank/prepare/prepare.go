@@ -17,8 +17,8 @@ import (
 	"riskprop/cmd/riskprop/internal/convert"
 	"riskprop/cmd/riskprop/internal/convert/preset"
 	"riskprop/cmd/riskprop/internal/convert/tables"
+	"riskprop/party/bank/export"
 	"riskprop/party/config"
-	"riskprop/party/export"
 	"riskprop/party/ledger/tabular"
 	"riskprop/schema"
 )

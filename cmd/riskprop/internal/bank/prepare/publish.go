@@ -11,8 +11,8 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/convert"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/store"
 )
 
 // publish seals the banks' folders in stage and moves them to out, where they must be missing or

@@ -8,9 +8,9 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/convert"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // report prints a summary of the rows read and skipped and the folders written to o.Out.

@@ -17,12 +17,12 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate/plain"
 	"riskprop/party/riskprop"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

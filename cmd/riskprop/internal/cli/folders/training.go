@@ -9,9 +9,9 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
-	"riskprop/party/cache"
+	"riskprop/party/bank/cache"
+	"riskprop/party/bank/learn"
 	"riskprop/party/config"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
 

@@ -8,8 +8,8 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
-	"riskprop/party/learn"
-	"riskprop/party/store"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 )
 
 // isWeak reports whether a model of quality q ranks hardly better than chance.

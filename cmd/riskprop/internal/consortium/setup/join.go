@@ -20,10 +20,10 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/bank/export"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
-	"riskprop/party/export"
 	"riskprop/party/human"
 )
 

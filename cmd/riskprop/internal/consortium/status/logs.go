@@ -9,11 +9,11 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/logspec"
-	"riskprop/party/store"
 )
 
 func (r *run) hasMultipleLogs() bool { return logspec.Several(r.party, r.screen.Now()) }

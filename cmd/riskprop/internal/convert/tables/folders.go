@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/party/export"
+	"riskprop/party/bank/export"
 	"riskprop/party/ledger/tabular"
 )
 

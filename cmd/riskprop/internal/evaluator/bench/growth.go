@@ -7,9 +7,9 @@ import (
 
 	"riskprop/cmd/riskprop/internal/engine/usage"
 	"riskprop/exampledata"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 const (

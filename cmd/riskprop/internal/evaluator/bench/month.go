@@ -11,8 +11,8 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/internal/cluster"
+	"riskprop/party/bank/store"
 	"riskprop/party/riskprop"
-	"riskprop/party/store"
 )
 
 const (

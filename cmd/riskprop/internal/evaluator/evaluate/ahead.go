@@ -7,8 +7,8 @@ import (
 
 	"github.com/google/differential-privacy/go/v3/noise"
 
+	"riskprop/party/bank/learn"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/party/learn"
+	"riskprop/party/bank/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 )

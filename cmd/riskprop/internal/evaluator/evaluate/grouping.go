@@ -9,9 +9,9 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/learn"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate/plain"
 )

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"riskprop/party/learn"
+	"riskprop/party/bank/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate/plain"
 )

@@ -11,8 +11,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/bank/learn"
 	"riskprop/party/human"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
 

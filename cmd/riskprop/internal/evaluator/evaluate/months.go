@@ -16,11 +16,11 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/exampledata"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/store"
 )
 
 // month holds one month of a multi-month evaluation. All slices are in order of bank name.

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"riskprop/party/bank/learn"
 	"riskprop/party/config"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate/plain"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"riskprop/exampledata"
-	"riskprop/party/learn"
+	"riskprop/party/bank/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate/plain"

@@ -13,8 +13,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/human"
-	"riskprop/party/store"
 )
 
 // ExplainOptions holds the flags and arguments of the explain command.

@@ -13,10 +13,10 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // history collects the information that a bank has stored about one account, across all months.

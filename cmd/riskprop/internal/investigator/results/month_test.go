@@ -12,9 +12,9 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 func read(t *testing.T, path ...string) string {

@@ -11,9 +11,9 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/owner"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/store"
 )
 
 // ReportOptions holds the flags of the report command.

@@ -11,7 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/party/analysis"
-	"riskprop/party/cache"
+	"riskprop/party/bank/cache"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
-	"riskprop/party/store"
 )
 
 // pilot is a test consortium with one log per month, starting nine months ago. Its months are

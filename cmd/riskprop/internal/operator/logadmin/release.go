@@ -12,13 +12,13 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/audit"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/logspec"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

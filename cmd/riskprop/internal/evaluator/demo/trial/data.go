@@ -14,10 +14,10 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/exampledata"
+	"riskprop/party/bank/store"
 	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // bankData holds the validated data of all banks, and the data files to write to their folders.

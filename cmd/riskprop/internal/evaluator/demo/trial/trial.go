@@ -16,11 +16,11 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli/folders"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/logspec"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

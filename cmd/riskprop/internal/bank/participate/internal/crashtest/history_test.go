@@ -20,9 +20,9 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/bus/natsserver"
 	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/bank/store"
 	"riskprop/party/riskprop"
 	"riskprop/party/session"
-	"riskprop/party/store"
 	"riskprop/schema"
 )
 

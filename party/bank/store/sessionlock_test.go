@@ -9,7 +9,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"riskprop/party/store"
+	"riskprop/party/bank/store"
 )
 
 // A process that holds a session's lock keeps others out of that session alone, until it is killed.

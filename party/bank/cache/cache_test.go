@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/config"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/ledgertest"
 	"riskprop/party/partytest/long"
-	"riskprop/party/store"
 )
 
 const margin = "id_source,bank_source,id_destination,bank_destination,amount\nb1x,bob,a1,alice,1\n"

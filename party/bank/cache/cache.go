@@ -11,10 +11,10 @@ import (
 	"context"
 	"fmt"
 
+	"riskprop/party/bank/learn"
+	"riskprop/party/bank/store"
 	"riskprop/party/internal/snapshot"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/party/store"
 )
 
 // Reader reads a bank's files through a cache. The zero value reads without caching.

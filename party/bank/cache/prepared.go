@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"riskprop/party/bank/learn"
 	"riskprop/party/internal/snapshot"
-	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/warning"
 )

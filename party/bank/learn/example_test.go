@@ -7,7 +7,7 @@ import (
 	"log"
 
 	"riskprop/exampledata"
-	"riskprop/party/learn"
+	"riskprop/party/bank/learn"
 	"riskprop/party/ledger"
 )
 
