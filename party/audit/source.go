@@ -107,7 +107,7 @@ func (s *source) explainNoSession(ctx context.Context, id, name string) error {
 		return errNoSession(id, name)
 	}
 	begun := false // whether the session was started under another consortium's keys
-	err := bus.ReadAll(ctx, s.log, 0, "risk."+id+".*.0.all.*.head", func(bus.Record) error {
+	err := session.Catalogue{Log: s.log, Only: schema.Slot{Session: id}}.Each(ctx, func(session.Entry) error {
 		begun = true
 		return nil
 	})

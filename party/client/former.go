@@ -7,6 +7,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party/config"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -31,8 +32,8 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 		return best, nil
 	}
 	var heads []bus.Record
-	err := bus.ReadAll(ctx, log, 0, "risk."+id+".*.0.all.*.head", func(r bus.Record) error {
-		heads = append(heads, r)
+	err := session.Catalogue{Log: log, Only: schema.Slot{Session: id}}.Each(ctx, func(e session.Entry) error {
+		heads = append(heads, e.Record)
 		return nil
 	})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/party/config"
-	"riskprop/schema"
+	"riskprop/party/session"
 )
 
 // OpenLogs probes logs and returns handles for those that respond, keyed by name. It reuses the
@@ -98,9 +98,9 @@ func searchOrder(p *config.Party, logs []config.Log) [][]config.Log {
 // wanted. It checks only subjects; signatures are verified later, when the session is read.
 func countSenders(ctx context.Context, log bus.Log, wanted func(session string) bool) (int, error) {
 	senders := make(map[string]bool)
-	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
-		if slot, err := schema.ParseSubject(r.Subject); err == nil && wanted(slot.Session) {
-			senders[slot.From] = true
+	err := session.Catalogue{Log: log}.Each(ctx, func(e session.Entry) error {
+		if wanted(e.Slot.Session) {
+			senders[e.Slot.From] = true
 		}
 		return nil
 	})

@@ -29,8 +29,8 @@ func Owner(files ...*config.Consortium) *jet.Owner {
 			}
 			owner.Keys = append(owner.Keys, keys)
 			owner.Members = append(owner.Members, c.Roster().Names()...)
-			rosters = append(rosters, c.Roster())
 		}
+		rosters = append(rosters, file.Rosters()...)
 	}
 	slices.Sort(owner.Members)
 	owner.Members = slices.Compact(owner.Members)

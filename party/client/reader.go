@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"riskprop/bus"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -29,7 +30,7 @@ func (r *reader) Get(ctx context.Context, subject string) ([]byte, error) {
 	if err != nil || !bus.Match(schema.FirstHeads, subject) || r.hasSender(slot.From) {
 		return r.Log.Get(ctx, subject)
 	}
-	if err := bus.ReadAll(ctx, r.Log, 0, schema.FirstHeads, r.recordSender); err != nil {
+	if err := (session.Catalogue{Log: r.Log}).Each(ctx, r.recordSender); err != nil {
 		return nil, err
 	}
 	if !r.hasSender(slot.From) {
@@ -43,9 +44,7 @@ func (r *reader) hasSender(sender string) bool {
 	return known
 }
 
-func (r *reader) recordSender(head bus.Record) error {
-	if slot, err := schema.ParseSubject(head.Subject); err == nil {
-		r.senders.Store(slot.From, true)
-	}
+func (r *reader) recordSender(e session.Entry) error {
+	r.senders.Store(e.Slot.From, true)
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"riskprop/bus"
 	"riskprop/party"
@@ -71,11 +70,11 @@ func Starts(ctx context.Context, log bus.Log, id string) (records []bus.Record, 
 	if indexed, ok := log.(interface{ Only(session string) bus.Log }); ok { // implemented by heads.Index
 		log = indexed.Only(id)
 	}
-	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
-		head, err := schema.DecodeHead(r.Data)
-		starts := err == nil && head.Month != nil && head.Month.State == schema.MonthStarting
-		if (starts && head.Month.Session == id) || strings.HasPrefix(r.Subject, schema.Prefix(id, schema.Propagate)) {
-			records = append(records, r)
+	err = session.Catalogue{Log: log}.Each(ctx, func(e session.Entry) error {
+		event := e.Claimed().Month
+		proposes := event != nil && event.State == schema.MonthStarting && event.Session == id
+		if proposes || (e.Slot.Session == id && e.Slot.Proto == schema.Propagate) {
+			records = append(records, e.Record)
 		}
 		return nil
 	})

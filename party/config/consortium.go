@@ -132,6 +132,14 @@ func (c *Consortium) Find(name string) (Public, bool) {
 // All returns c followed by c.Former.
 func (c *Consortium) All() []*Consortium { return append([]*Consortium{c}, c.Former...) }
 
+// Rosters returns the rosters of [Consortium.All].
+func (c *Consortium) Rosters() (rosters []*schema.Roster) {
+	for _, one := range c.All() {
+		rosters = append(rosters, one.Roster())
+	}
+	return rosters
+}
+
 // WithRoster returns the consortium in [Consortium.All] that has the given roster, or nil.
 func (c *Consortium) WithRoster(roster *schema.Roster) *Consortium {
 	for _, one := range c.All() {

@@ -13,12 +13,7 @@ import (
 // refer to several months, MonthOf picks the month for which an edition of v uses that ID. v may be
 // nil.
 func (v *Invitation) MonthOf(session string) string {
-	var candidates []string // months that appear in the ID; a template's ID must contain its month
-	for end := len(lastMonth); end <= len(session); end++ {
-		if month := session[end-len(lastMonth) : end]; dates.IsMonth(month) {
-			candidates = append(candidates, month)
-		}
-	}
+	candidates := dates.MonthsIn(session) // a template's ID must contain its month
 	only := string(store.MonthOf(session, ""))
 	if v == nil || (len(candidates) == 1 && only != "") {
 		return only

@@ -14,6 +14,16 @@ func IsMonth(text string) bool {
 	return err == nil
 }
 
+// MonthsIn returns every YYYY-MM in text, such as a session ID, from left to right.
+func MonthsIn(text string) (months []string) {
+	for ; len(text) >= len(MonthLayout); text = text[1:] {
+		if month := text[:len(MonthLayout)]; month[4] == '-' && IsMonth(month) {
+			months = append(months, month)
+		}
+	}
+	return months
+}
+
 // LastMonth returns the month before the UTC month of t, as YYYY-MM.
 func LastMonth(t time.Time) string { return AddMonths(Month(t), -1) }
 

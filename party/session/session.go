@@ -1,6 +1,7 @@
-// Package session looks up sessions on a log. It finds the manifest that the members have signed,
-// whatever its version, and builds the machine that replays the session in the matching protocol. A
-// [Tracker] reports a session's progress.
+// Package session looks up sessions on a log. A [Catalogue] lists them, with the members' notes and
+// month events. The package finds the manifest that the members have signed, whatever its version,
+// and builds the machine that replays the session in the matching protocol. A [Tracker] reports a
+// session's progress.
 //
 // A program needs only [Find] and the types of an audit report, such as [State] and [Round]. The
 // rest is exported for riskprop's own commands. Programs should start at

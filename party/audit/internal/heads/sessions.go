@@ -9,7 +9,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/schema"
+	"riskprop/party/session"
 )
 
 // Sessions returns the sessions in log that have a signed manifest, in starting order. It ignores
@@ -18,26 +18,20 @@ import (
 func Sessions(
 	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
 ) (sessions []party.Session, others []string, err error) {
-	rosters := Rosters(c)
 	known := make(map[party.Session]bool)
 	unread := make(map[string]bool)
-	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
-		if r.Time.Before(since) {
+	err = session.Catalogue{Log: log, Rosters: c.Rosters()}.Each(ctx, func(e session.Entry) error {
+		if e.Time.Before(since) || len(e.Claimed().Parts) == 0 { // a head without parts has no manifest
 			return nil
 		}
-		if event, err := schema.OpenAny(r.Subject, r.Data, rosters); err == nil {
-			session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session}
-			if !known[session] && len(event.Head.Parts) > 0 { // a head without parts, such as an abort, has no manifest
-				known[session] = true
-				sessions = append(sessions, session)
-			}
-			return nil
-		}
-		slot, err := schema.ParseSubject(r.Subject)
-		head, decodeErr := schema.DecodeHead(r.Data) // does not verify the signature
-		if err == nil && decodeErr == nil && len(head.Parts) > 0 && !unread[slot.Session] {
-			unread[slot.Session] = true
-			others = append(others, slot.Session)
+		named := party.Session{Proto: e.Slot.Proto, ID: e.Slot.Session}
+		switch head, signed := e.Verified(); {
+		case len(head.Parts) > 0 && !known[named]:
+			known[named] = true
+			sessions = append(sessions, named)
+		case !signed && !unread[named.ID]:
+			unread[named.ID] = true
+			others = append(others, named.ID)
 		}
 		return nil
 	})
@@ -54,12 +48,4 @@ func Sessions(
 	}
 	others = slices.DeleteFunc(others, func(id string) bool { return !unread[id] })
 	return sessions, others, nil
-}
-
-// Rosters returns the current and former rosters of a consortium.
-func Rosters(c *config.Consortium) (rosters []*schema.Roster) {
-	for _, one := range c.All() {
-		rosters = append(rosters, one.Roster())
-	}
-	return rosters
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/audit/internal/heads"
 	"riskprop/party/human"
@@ -58,10 +57,9 @@ func (v *Survey) newEntry(proto, id, log string) *Entry {
 	return e
 }
 
-func (e *Entry) recordFirstHead(r bus.Record) error {
-	slot, _ := schema.ParseSubject(r.Subject) // an invalid subject matches no member
-	e.joined = r.Time.UTC()
-	e.starts[slot.From] = e.joined
+func (e *Entry) recordFirstHead(head session.Entry) error {
+	e.joined = head.Time.UTC()
+	e.starts[head.Slot.From] = e.joined
 	e.Began = cmp.Or(e.Began, e.joined)
 	return nil
 }

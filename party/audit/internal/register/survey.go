@@ -43,7 +43,7 @@ type Survey struct {
 	copies             map[evidence.Name][]*Entry
 	statements         []statement
 	byMonth, bySession map[string][]statement
-	consents           map[string][]string       // banks that agreed to retire each log
+	consents           map[string][]string       // banks that have ever agreed to retire each log
 	histories          map[string][]config.Terms // cached results of History, by month
 }
 
@@ -112,7 +112,8 @@ func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Se
 		e := v.newEntry(named.Proto, named.ID, s.LogName)
 		e.Source = s.Name
 		e.source, e.named = s, named
-		err := bus.ReadAll(ctx, s.Log, 0, schema.Prefix(named.ID, named.Proto)+"0.all.*.head", e.recordFirstHead)
+		only := schema.Slot{Session: named.ID, Proto: named.Proto}
+		err := session.Catalogue{Log: s.Log, Only: only}.Each(ctx, e.recordFirstHead)
 		if err != nil {
 			return err
 		}
@@ -139,22 +140,18 @@ func (v *Survey) addSessions(ctx context.Context, s *Source, sessions []party.Se
 func (v *Survey) addStatements(ctx context.Context, s *Source) error {
 	v.logs = append(v.logs, s)
 	s.begun = make(map[string]bool)
-	rosters := heads.Rosters(v.known)
-	return bus.ReadAll(ctx, s.Log, 0, schema.FirstHeads, func(r bus.Record) error {
-		slot, _ := schema.ParseSubject(r.Subject) // OpenAny below rejects an invalid subject
-		s.begun[slot.Session] = true
-		s.lastStored = r.Time
-		switch event, err := schema.OpenAny(r.Subject, r.Data, rosters); {
-		case err != nil:
-		case event.Head.Month != nil:
-			v.addStatement(statement{*event.Head.Month, slot.From, r.Time, s})
-		case event.Head.Note == nil:
-		case event.Head.Note.Topic == schema.NoteRetire:
-			v.consents[event.Head.Note.Name] = append(v.consents[event.Head.Note.Name], slot.From)
-		case event.Head.Note.Topic == schema.NoteReady:
-			id := event.Head.Note.Name
-			ready := schema.MonthEvent{Month: v.known.Invitation.MonthOf(id), State: schema.MonthReady}
-			v.addStatement(statement{ready, slot.From, r.Time, s})
+	return session.Catalogue{Log: s.Log, Rosters: v.known.Rosters()}.Each(ctx, func(e session.Entry) error {
+		s.begun[e.Slot.Session] = true
+		s.lastStored = e.Time
+		switch head, _ := e.Verified(); {
+		case head.Month != nil:
+			v.addStatement(statement{*head.Month, e.Slot.From, e.Time, s})
+		case head.Note == nil:
+		case head.Note.Topic == schema.NoteRetire: // even a withdrawn consent explains why a log is gone
+			v.consents[head.Note.Name] = append(v.consents[head.Note.Name], e.Slot.From)
+		case head.Note.Topic == schema.NoteReady:
+			ready := schema.MonthEvent{Month: v.known.Invitation.MonthOf(head.Note.Name), State: schema.MonthReady}
+			v.addStatement(statement{ready, e.Slot.From, e.Time, s})
 		}
 		return nil
 	})

@@ -7,10 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/party"
-	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -23,7 +20,6 @@ import (
 type guardCheck struct {
 	*checker
 	forgotten config.Forgotten
-	rosters   []*schema.Roster
 
 	unmarked   []string // sessions that the bank has begun, and that have no watermark
 	unrecorded []string // sessions in which the bank has sent scores, and that have no record of it
@@ -53,9 +49,6 @@ func (s *guardCheck) readLogs(ctx context.Context, handle *jet.Log) (err error) 
 	if s.forgotten, err = s.party.Forgotten(); err != nil {
 		return err
 	}
-	for _, one := range s.consortium.All() {
-		s.rosters = append(s.rosters, one.Roster())
-	}
 	others := slices.DeleteFunc(s.party.Logs(s.now()), func(l config.Log) bool {
 		retired, _ := s.party.HasHeads(l.Name) // on error, assume that the log still exists
 		return l.Name == s.party.Log || retired || !slices.Contains(l.Members, s.id.Name)
@@ -66,8 +59,9 @@ func (s *guardCheck) readLogs(ctx context.Context, handle *jet.Log) (err error) 
 	}
 	logs[s.party.Log] = handle
 	for _, log := range logs {
-		filter := "risk.*.*.0.all." + s.id.Name + ".head"
-		if err := bus.ReadAll(ctx, log, 0, filter, func(r bus.Record) error { return s.add(ctx, log, r) }); err != nil {
+		own := session.Catalogue{Log: log, Rosters: s.consortium.Rosters(), Invitation: s.party.Invitation,
+			Only: schema.Slot{From: s.id.Name}}
+		if err := own.Each(ctx, func(e session.Entry) error { return s.add(ctx, own, e) }); err != nil {
 			return err
 		}
 	}
@@ -79,12 +73,9 @@ func (s *guardCheck) readLogs(ctx context.Context, handle *jet.Log) (err error) 
 
 // add compares one of the bank's round 0 heads with the state folder. A party writes each file
 // before the head that implies it, so a session that is running causes no false warning.
-func (s *guardCheck) add(ctx context.Context, log bus.Log, head bus.Record) error {
-	event, err := schema.OpenAny(head.Subject, head.Data, s.rosters)
-	if err != nil {
-		return nil
-	}
-	if e := event.Head.Month; e != nil && e.State == schema.MonthSent && !s.forgotten.Has(e.Month) {
+func (s *guardCheck) add(ctx context.Context, own session.Catalogue, entry session.Entry) error {
+	head, _ := entry.Verified()
+	if e := head.Month; e != nil && e.State == schema.MonthSent && !s.forgotten.Has(e.Month) {
 		records, _, err := s.party.Store().SentRecords(e.Month)
 		recorded := err != nil // checkSessions reports an unreadable record
 		for _, record := range records {
@@ -94,26 +85,18 @@ func (s *guardCheck) add(ctx context.Context, log bus.Log, head bus.Record) erro
 			s.unrecorded = append(s.unrecorded, e.Session)
 		}
 	}
-	at := event.Slot
-	if len(event.Head.Parts) == 0 { // an event, a note or an abort
+	at := entry.Slot
+	if len(head.Parts) == 0 { // an event, a note, an abort, or not signed
 		return nil
 	}
 	if _, err := os.Stat(s.party.Store().Watermark(at.Proto, at.Session).Path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if at.Proto == schema.Keygen || !s.forgotten.Has(s.monthOf(ctx, log, at)) {
-		s.unmarked = append(s.unmarked, at.Session)
-	}
-	return ctx.Err()
-}
-
-// monthOf returns the month of the propagation in which the bank has written the head at, or "".
-func (s *guardCheck) monthOf(ctx context.Context, log bus.Log, at schema.Slot) string {
-	for _, roster := range s.rosters {
-		named := party.Session{Proto: at.Proto, ID: at.Session, Roster: roster.WithFormer()}
-		if signed, err := session.SignedBy(ctx, log, named, at.From); err == nil {
-			return store.SessionMonth(signed.Propagate)
+	if at.Proto == schema.Propagate {
+		if month, err := own.Month(ctx, entry); err != nil || s.forgotten.Has(month) {
+			return err
 		}
 	}
-	return s.party.Invitation.MonthOf(at.Session)
+	s.unmarked = append(s.unmarked, at.Session)
+	return nil
 }

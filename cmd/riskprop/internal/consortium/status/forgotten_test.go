@@ -9,6 +9,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/month"
 	"riskprop/party/partytest/testbed"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -40,7 +41,7 @@ func TestConsentsAreReadOnce(t *testing.T) {
 	}
 	s.Announce(s.Terms(s.Invite(""), "2026-02"), schema.MonthReady, "alice")
 	r := &run{party: &config.Party{Name: "audrey", Log: "RISK", State: t.TempDir()}, known: s.Consortium}
-	log, cache := &tailCounter{Log: s.Store().Open(nil)}, make(map[string]consents)
+	log, cache := &tailCounter{Log: s.Store().Open(nil)}, make(map[string]session.Consents)
 	for name, released := range map[string]bool{"2026-01": true, "2026-02": false, "2026-03": true} {
 		banks := []month.Bank{{Name: "alice", Awaited: true}, {Name: "bob", Awaited: true}}
 		waiting := month.View{Month: name, Phase: month.PhaseWaiting, Banks: banks}

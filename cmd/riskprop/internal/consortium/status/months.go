@@ -71,7 +71,7 @@ func (r *run) showBoards(ctx context.Context, boards *monitor.Boards) error {
 	if err != nil {
 		return err
 	}
-	cache := make(map[string]consents)
+	cache := make(map[string]session.Consents)
 	for i, m := range all.Months {
 		log := client.Reader(boards.Log(r.party.LogOf(m.Month)))
 		if all.Months[i].View, err = r.withForgotten(ctx, log, m.View, cache); err != nil {
@@ -117,7 +117,7 @@ func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 		if err := reader.Read(ctx, r.log); err != nil {
 			return err
 		}
-		v, err := r.withForgotten(ctx, r.log, reader.View(r.screen.Now().Unix()), make(map[string]consents))
+		v, err := r.withForgotten(ctx, r.log, reader.View(r.screen.Now().Unix()), make(map[string]session.Consents))
 		if err != nil {
 			return err
 		}

@@ -37,13 +37,7 @@ func monthsOf(head bus.Record) (names []string, edition int) {
 			text = claimed.Abort.Reason
 		}
 	}
-	text = schema.Printable(text) // also limits the length to that of a valid note
-	for i := range text {         // find every YYYY-MM, since a session id may contain several dates
-		if end := i + len("2006-01"); end <= len(text) && text[i+4] == '-' && dates.IsMonth(text[i:end]) {
-			names = append(names, text[i:end])
-		}
-	}
-	return names, edition
+	return dates.MonthsIn(schema.Printable(text)), edition // Printable also limits the length
 }
 
 // distribute passes each month's reader the new heads that name that month. It reads the log once,

@@ -87,9 +87,7 @@ func (s *commandState) inspector() *inspector {
 // loaded with --earlier.
 func (s *commandState) rosters() (rosters []*schema.Roster) {
 	for _, file := range s.consortia() {
-		for _, c := range file.All() {
-			rosters = append(rosters, c.Roster())
-		}
+		rosters = append(rosters, file.Rosters()...)
 	}
 	return rosters
 }

@@ -137,7 +137,7 @@ func (f *forgetter) saveIfReleased(ctx context.Context, log config.Log, stored j
 	}
 	for _, name := range members {
 		switch {
-		case slices.Contains(found.released, name):
+		case found.consents[name].Stands:
 		case f.isMember(name):
 			outcome.Awaited = append(outcome.Awaited, name)
 		default:

@@ -10,9 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/party"
 	"riskprop/party/audit"
-	"riskprop/party/bank/store"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
@@ -93,7 +91,7 @@ func (f *forgetter) release(ctx context.Context, id *config.Identity, live *jet.
 	}
 	outcome.Result = outcomeReleased
 	f.warnOfKey(log.Name, found)
-	if !f.Yes || slices.Contains(found.released, id.Name) {
+	if !f.Yes || found.consents[id.Name].Stands {
 		return nil
 	}
 	_, note := consentTo(log.Name)
@@ -125,9 +123,9 @@ func (s *commandState) warnOfKey(log string, found firstHeads) {
 // firstHeads summarizes a log's verified round 0 heads, for deciding whether the log may be
 // deleted.
 type firstHeads struct {
-	released []string // members that consented to deletion and have not started a session since
-	kept     string   // a retained month that has a session on the log, or ""
-	hasKey   bool     // the log contains a key generation
+	consents session.Consents
+	kept     string // a retained month that has a session on the log, or ""
+	hasKey   bool   // the log contains a key generation
 }
 
 // readFirstHeads scans log to find which members consented to its deletion and which sessions the
@@ -135,45 +133,20 @@ type firstHeads struct {
 func (s *commandState) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
 	months config.Forgotten,
 ) (found firstHeads, err error) {
-	_, consent := consentTo(name)
-	rosters := s.rosters()
-	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
-		event, openErr := schema.OpenAny(r.Subject, r.Data, rosters)
-		slot := event.Slot
-		switch {
-		case openErr != nil:
-			return nil
-		case event.Head.Note != nil && *event.Head.Note == consent:
-			found.released = append(found.released, slot.From)
-			return nil
-		case len(event.Head.Parts) == 0 || !slices.Contains(banks, slot.From):
+	found.consents = make(session.Consents)
+	catalogue := session.Catalogue{Log: log, Rosters: s.rosters(), Invitation: s.party.Invitation}
+	err = catalogue.Each(ctx, func(e session.Entry) error {
+		found.consents.Add(name, e)
+		if head, _ := e.Verified(); len(head.Parts) == 0 || !slices.Contains(banks, e.Slot.From) {
 			return nil
 		}
-		found.released = slices.DeleteFunc(found.released, func(bank string) bool { return bank == slot.From })
-		found.hasKey = found.hasKey || slot.Proto == schema.Keygen
-		month, err := s.coveredMonth(ctx, log, slot, rosters)
-		month = cmp.Or(month, dates.Month(r.Time))
+		found.hasKey = found.hasKey || e.Slot.Proto == schema.Keygen
+		month, err := catalogue.Month(ctx, e)
+		month = cmp.Or(month, dates.Month(e.Time))
 		if !months.Has(month) {
 			found.kept = month
 		}
 		return err
 	})
 	return found, err
-}
-
-// coveredMonth returns the month covered by slot's session, or "" if it is unknown.
-func (s *commandState) coveredMonth(
-	ctx context.Context, log bus.Log, slot schema.Slot, rosters []*schema.Roster,
-) (string, error) {
-	for _, roster := range rosters {
-		named := party.Session{Proto: slot.Proto, ID: slot.Session, Roster: roster.WithFormer()}
-		signed, err := session.SignedBy(ctx, log, named, slot.From)
-		switch {
-		case err == nil:
-			return store.SessionMonth(signed.Propagate), nil
-		case !errors.Is(err, bus.ErrNone) && !errors.Is(err, party.ErrMissing) && !errors.Is(err, schema.ErrUntrusted):
-			return "", err
-		}
-	}
-	return s.party.Invitation.MonthOf(slot.Session), nil
 }
