@@ -7,6 +7,34 @@
 // randomness; the party saves the result on the log, encrypted to itself. PROTOCOL.md in this
 // directory specifies the protocols, and SECURITY.md describes the threat model.
 //
+// Programs start at [riskprop/party/riskprop]. The map below starts at the protocol.
+//
+// # The reducer
+//
+//   - This package is the reducer, and [riskprop/schema] defines the records that it reads and
+//     writes, with their subjects and signatures.
+//   - [riskprop/party/node] connects a machine to a log.
+//
+// # The rounds
+//
+//   - [riskprop/party/keygen] generates a key that no bank holds alone.
+//   - [riskprop/party/propagate] matches the banks' payments, propagates the scores under that key
+//     and releases the alerts. [riskprop/party/propagate/plain] computes the same scores without
+//     encryption.
+//
+// # The month
+//
+//   - [riskprop/party/month] folds the events by which banks agree to start a month.
+//   - [riskprop/party/month/step] decides a bank's next step, which riskprop.Month performs.
+//   - [riskprop/party/month/alarm] defines the findings that hold a month back.
+//
+// # A bank's own files
+//
+//   - [riskprop/party/bank/store] knows the names and formats of the files that a bank keeps.
+//   - [riskprop/party/bank/export] converts a bank's exported tables in a child process.
+//   - [riskprop/party/bank/learn] computes initial scores from a model of past reports.
+//   - [riskprop/party/bank/cache] keeps parsed ledgers and training features.
+//
 // # The five packages that a program needs
 //
 //   - [riskprop/party/riskprop] is the entry point. It runs a month, one party, an audit, a worker,
@@ -17,38 +45,23 @@
 //   - [riskprop/party/analysis] defines a bank's results: ranked accounts and their explanations.
 //   - [riskprop/party/audit] defines audit findings and the register of sessions.
 //
-// # The other packages
+// All other packages are exported for riskprop's own commands and tests, and omit the entry point's
+// safety checks. A few of their types appear in outcomes, errors and callbacks.
 //
-// These are exported for riskprop's own commands and tests, and omit the entry point's safety
-// checks. A few of their types appear in outcomes, errors and callbacks.
+// # Supporting packages
 //
-// The protocols:
+// Running a party:
 //
-//   - [riskprop/party/keygen] and [riskprop/party/propagate] implement the rounds a [Machine] runs.
-//   - [riskprop/party/month] interprets the events by which banks agree to start a month. It only
-//     reads them; riskprop.Month does a bank's monthly work. [riskprop/party/month/alarm] defines
-//     the findings that hold a month back.
-//   - [riskprop/party/month/step] decides a bank's next step in a month.
-//   - [riskprop/party/propagate/plain] computes the same scores without encryption.
-//   - [riskprop/schema] defines the records, their subjects and their signatures.
-//
-// Running them:
-//
-//   - [riskprop/party/node] connects a machine to a log.
 //   - [riskprop/party/client] logs a party in to the servers.
-//   - [riskprop/party/session] looks sessions up on a log, and follows their progress.
+//   - [riskprop/party/session] lists the sessions on a log, and follows their progress.
 //   - [riskprop/party/logspec] decides which logs a consortium needs, and with which settings.
 //   - [riskprop/party/local] runs all banks in one process. It has nothing to do with a bank's
 //     local report, which is in package analysis.
 //
-// A bank's data:
+// Tables:
 //
-//   - [riskprop/party/bank/export] converts a bank's exported tables in a child process.
 //   - [riskprop/party/ledger/tabular] and [riskprop/party/dates] parse tables and dates.
 //   - [riskprop/party/ledger/warning] defines the warnings about them, and which may be logged.
-//   - [riskprop/party/bank/learn] computes initial scores from a model of past reports.
-//   - [riskprop/party/bank/cache] keeps parsed ledgers and training features.
-//   - [riskprop/party/bank/store] knows the names and formats of the files that a bank keeps.
 //   - [riskprop/exampledata] provides example banks and generates larger ones.
 //
 // The log:

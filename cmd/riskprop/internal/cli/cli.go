@@ -3,7 +3,7 @@
 //
 // Each command is a struct whose fields are its flags and whose Run method does the work. The
 // sibling directories group commands by user role, and commands.go lists them all. Packages under
-// cli hold code shared by commands; packages under engine are independent of flags and the
+// cli hold code shared by commands; those under convert and engine are independent of flags and the
 // terminal. Examples and exit statuses are in help.txt.
 package cli
 

@@ -18,8 +18,8 @@ import (
 )
 
 // addNoise adds Gaussian noise to sum for differential privacy. The noise library is imported here
-// rather than in party/bank/learn because it registers global flags, such as -v, that would clash with
-// the flags of programs that import party/bank/learn.
+// rather than in party/bank/learn because it registers global flags, such as -v, that would clash
+// with the flags of programs that import party/bank/learn.
 func addNoise(sum, sensitivity int64) (int64, error) {
 	return noise.Gaussian().AddNoiseInt64(sum, 1, sensitivity, learn.Epsilon, learn.Delta)
 }
