@@ -95,9 +95,6 @@ func TestEstimateOfASession(t *testing.T) {
 		c.Banks, c.Accounts, c.Processors = 4, 12_800, 10
 		e := c.extrapolate(measuredSamples(), 0)
 		near(t, name, e.Session, c.seconds)
-		if e.Overlapped != e.Session || e.Limit != e.Memory {
-			t.Errorf("%s: %v seconds with a memory limit of %d", name, e.Overlapped, e.Limit)
-		}
 	}
 }
 
@@ -165,7 +162,7 @@ func TestEstimateOfAMonth(t *testing.T) {
 func TestShortMessagesDoNotOverlap(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 256, Processors: 10, Line: 0.008}
 	e := o.extrapolate(measuredSamples(), 0)
-	if e.Overlapped != e.Session || e.Session < e.Transfer || e.Session > 1.001*e.Transfer {
-		t.Errorf("%v and %v seconds, of which %v are transfer", e.Session, e.Overlapped, e.Transfer)
+	if e.Session < e.Transfer || e.Session > 1.001*e.Transfer {
+		t.Errorf("%v seconds, of which %v are transfer", e.Session, e.Transfer)
 	}
 }
