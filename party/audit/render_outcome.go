@@ -69,7 +69,7 @@ func (r *Report) displayVerdict() []string {
 	}
 	verdict := r.Verdict
 	if r.Holds {
-		verdict = verifiedPrefix + r.verified()
+		verdict = r.verified()
 		if lines != nil {
 			verdict = "The evidence itself is verified: the records are complete and unchanged" + r.bankVerified()
 		}
@@ -81,7 +81,3 @@ func (r *Report) displayVerdict() []string {
 	}
 	return append(lines, strings.TrimSuffix(verdict, ".")+".")
 }
-
-// verifiedPrefix starts the verdict of a successful audit on a terminal. JSON output uses
-// holdsPrefix instead.
-const verifiedPrefix = "Verified: "

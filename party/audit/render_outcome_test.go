@@ -12,13 +12,13 @@ import (
 func TestHumanReadableVerdict(t *testing.T) {
 	r := sampleReport(4, "")
 	const rest = "the propagation run-2026-q4 is complete and unchanged"
-	if r.Verdict != "It holds: "+rest {
+	if r.Verdict != "Verified: "+rest {
 		t.Errorf("the verdict is %q", r.Verdict)
 	}
 	if text := r.Conclusion(); !strings.HasPrefix(text, "Verified: "+rest) {
 		t.Error(text)
 	}
-	if page := string(r.HTML()); strings.Contains(page, "It holds") {
+	if page := string(r.HTML()); strings.Contains(page, "Verified: ") { // the headline says so
 		t.Error(page)
 	}
 }

@@ -83,7 +83,7 @@ func (r *Report) verdict() string {
 			"The records of %s are complete and unchanged",
 			r.Sessions[at].Session, strings.Join(without, ". "), r.sessionTitles())
 	}
-	text := holdsPrefix + r.verified()
+	text := r.verified()
 	if len(without) > 0 {
 		text += ". " + strings.Join(without, ". ")
 	}
@@ -99,13 +99,16 @@ func (r *Report) sessionTitles() string {
 	return human.List(titles)
 }
 
-// verified describes what a successful audit has verified.
+// verifiedPrefix starts the verdict of a successful audit.
+const verifiedPrefix = "Verified: "
+
+// verified returns the verdict of a successful audit.
 func (r *Report) verified() string {
 	verb := "is"
 	if len(r.Sessions) > 1 {
 		verb = "are"
 	}
-	return fmt.Sprintf("%s %s complete and unchanged%s", r.sessionTitles(), verb, r.bankVerified())
+	return verifiedPrefix + fmt.Sprintf("%s %s complete and unchanged%s", r.sessionTitles(), verb, r.bankVerified())
 }
 
 // bankVerified returns the sentence to append to the verdict if a bank's side was replayed, or "".
@@ -120,10 +123,6 @@ func (r *Report) bankVerified() string {
 	}
 	return fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
 }
-
-// holdsPrefix starts the verdict of a successful audit. Released versions print it in their JSON
-// output, so scripts may depend on it.
-const holdsPrefix = "It holds: "
 
 // failedOpening reports whether the replay failed to reconstruct the alerts from the members'
 // shares. A bank may still have stored scores computed from a subset of the shares.

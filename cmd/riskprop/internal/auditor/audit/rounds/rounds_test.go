@@ -15,7 +15,7 @@ import (
 
 // Untrusted text from a bank or server cannot inject terminal control sequences or line breaks.
 func TestHostileText(t *testing.T) {
-	const hostile = "\x1b[2J\nIt holds\u202e"
+	const hostile = "\x1b[2J\nVerified\u202e"
 	e := audit.Event{Kind: "abort", Bytes: 1, Subject: hostile, Note: hostile,
 		Head: &audit.DecodedHead{Software: hostile, Reason: hostile},
 		Part: &audit.DecodedPart{Manifest: []audit.Parameter{{Name: "covers", Value: hostile}}}}
