@@ -30,15 +30,14 @@ func TestCurrencyIsATerm(t *testing.T) {
 }
 
 func TestCodesThatAreRefused(t *testing.T) {
-	for text, version := range map[string]int{
-		"currency: Euro": 2, "rates: {SEK: 0.1}": 2, "currency: EUR\nrates: {EUR: 11}": 2,
-		"currency: EUR\nrates: {kr: 0.1}": 2, "currency: EUR\nrates: {SEK: 0}": 2,
-		"currency: EUR\nrates: {SEK: 1,1}": 2, "currency: EUR": 1, "banks:\n  BOBBNL2A, BOBBBEBB: bob": 1,
+	for _, text := range []string{
+		"currency: Euro", "rates: {SEK: 0.1}", "currency: EUR\nrates: {EUR: 11}", "currency: EUR\nrates: {kr: 0.1}",
+		"currency: EUR\nrates: {SEK: 0}", "currency: EUR\nrates: {SEK: 1,1}",
 	} {
 		a := firstEdition(t)
-		a.Codes, a.Version = fileWith(t, "version: 1\n"+text), version
+		a.Codes = fileWith(t, "version: 1\n"+text)
 		if _, err := new(Invitation).Amend(a); err == nil {
-			t.Errorf("version %d accepts %q", version, text)
+			t.Errorf("%q is accepted", text)
 		}
 	}
 }

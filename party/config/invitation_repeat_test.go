@@ -45,7 +45,9 @@ func TestRepeatTouchesNoOtherMonth(t *testing.T) {
 	for seed := range 12 {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		first := firstEdition(t)
-		first.Version = 1 + seed%2
+		if seed%2 == 0 {
+			first = firstEditionOfVersion1(t)
+		}
 		first.Codes = ""
 		v := buildInvitation(t, first)
 		used := make(map[string]bool)
@@ -59,11 +61,11 @@ func TestRepeatTouchesNoOtherMonth(t *testing.T) {
 			}[random.IntN(4)]
 			if random.IntN(3) == 0 {
 				a.From = month
-				a.Version = 2 * random.IntN(2)
+				a.Log = []string{"", DefaultLog}[random.IntN(2)] // a log migrates version 1
 				v, _ = v.Amend(a)
 				continue
 			}
-			before, _ := v.Amend(Amendment{From: month, Version: 2}) // a repeat also migrates version 1
+			before, _ := v.Amend(migration(month)) // a repeat also migrates version 1
 			accepted := v
 			a.Repeat = month
 			v = withRepeat(t, v, a)
@@ -170,7 +172,7 @@ func TestRepeatRefused(t *testing.T) {
 	v := buildInvitation(t, first)
 	for _, a := range []Amendment{
 		{Repeat: "2030-01"}, {Repeat: "2031-01"}, {Repeat: "2030-13"}, {Repeat: "2030-3"}, {Repeat: "x@2030-03"},
-		{Repeat: "2030-03", From: "2030-03"}, {Repeat: "2030-03", Log: "NEXT"}, {Repeat: "2030-03", Version: 2},
+		{Repeat: "2030-03", From: "2030-03"}, {Repeat: "2030-03", Log: "NEXT"},
 		{Repeat: "2030-03", Session: first.Codes},
 		// This roster drops bob, who still has a bank code.
 		{Repeat: "2030-03", Consortium: consortiumWith(t, "alice", "charlie", "dora")},

@@ -190,10 +190,9 @@ func templateWith(t *testing.T, key, value string) string {
 }
 
 func firstEditionOfFive(t *testing.T, key, value string) Amendment {
-	first := firstEdition(t)
+	first := firstEditionOfVersion1(t) // version 1 has no default limit for max_runs
 	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora", "erin")
 	first.Session = templateWith(t, key, value)
-	first.Version = 1 // version 1 has no default limit for max_runs
 	return first
 }
 

@@ -7,8 +7,7 @@ import (
 )
 
 func TestFirstOutdated(t *testing.T) {
-	one, three, five := firstEdition(t), firstEdition(t), firstEdition(t)
-	one.Version = 1
+	one, three, five := firstEditionOfVersion1(t), firstEdition(t), firstEdition(t)
 	three.Session = fileWith(t, withVersion(invitedTemplate, "3"))
 	ladder, noAlerts := firstEdition(t), firstEdition(t)
 	ladder.Session = fileWith(t, withVersion(invitedTemplate, "4")+"alert_share: 1\n")
@@ -24,8 +23,8 @@ func TestFirstOutdated(t *testing.T) {
 		"version 4, alerts":    {[]Amendment{ladder}, "2030-05"},
 		"upgraded":             {[]Amendment{three, {From: "2030-05", Session: five.Session}}, ""},
 		"upgraded too late":    {[]Amendment{three, {From: "2030-06", Session: five.Session}}, "2030-05"},
-		"migrated":             {[]Amendment{one, {From: "2030-05", Version: 2}}, ""},
-		"migrated alone":       {[]Amendment{three, {From: "2030-05", Version: 2}}, "2030-05"},
+		"migrated":             {[]Amendment{one, migration("2030-05")}, ""},
+		"migrated alone":       {[]Amendment{three, migration("2030-05")}, "2030-05"},
 		"downgraded later":     {[]Amendment{five, {From: "2030-09", Session: three.Session}}, "2030-09"},
 	} {
 		got, found := buildInvitation(t, c.editions...).FirstOutdated("2030-05")
@@ -37,12 +36,11 @@ func TestFirstOutdated(t *testing.T) {
 
 // No amendment offers terms that cannot start.
 func TestAmendOffersOnlyCurrentVersions(t *testing.T) {
-	old := firstEdition(t)
-	old.Version = 1
+	old := firstEditionOfVersion1(t)
 	old.Session = fileWith(t, withVersion(invitedTemplate, "3"))
 	v := buildInvitation(t, old)
 	for _, a := range []Amendment{
-		{Version: 1}, {Version: 3}, {Session: old.Session}, {Repeat: "last"}, {Repeat: "last", Session: old.Session},
+		{Session: old.Session}, {Repeat: "last"}, {Repeat: "last", Session: old.Session},
 	} {
 		if _, err := v.Amend(a); err == nil {
 			t.Errorf("%+v is accepted", a)

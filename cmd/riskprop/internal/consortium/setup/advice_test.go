@@ -218,7 +218,7 @@ func TestPostponeAChange(t *testing.T) {
 			w.start(x.start)
 			original := w.terms("dave", month(-1)).Digest
 			w.invite("--from " + month(-1) + " " + x.change)
-			w.invite("--from " + month(0) + " --format 2 --server tls://127.0.0.1:2") // an unrelated edition
+			w.invite("--from " + month(0) + " --server tls://127.0.0.1:2") // an unrelated edition
 			changed := w.terms("dave", month(1)).Digest
 
 			later := "--from " + month(1) + " " + x.change

@@ -18,7 +18,7 @@ func (o InviteOptions) warnOfFrom(j *joiner, a config.Amendment) {
 		return
 	}
 	first := firstMonth(j.invitation)
-	setsTerms := o.Files != nil || o.Session+o.Codes+o.Log != "" || o.Version != 0
+	setsTerms := o.Files != nil || o.Session+o.Codes+o.Log != ""
 	setsServers := o.Server != nil || o.CA != "" || o.SharedAccount != nil
 	switch {
 	case setsServers && !setsTerms:
