@@ -121,7 +121,7 @@ func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*
 	case err == nil:
 		absent, _ := m.Absent(slot.Session)
 		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session, absent).Fields())
-		record.Unverified = !signed.Propagate.CanStart()
+		record.Outdated = !signed.Propagate.CanStart()
 	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
 		// An unreadable manifest is not fatal here, since a server replica may be lagging. The
 		// session's first round waits for the manifest and validates it.

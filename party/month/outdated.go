@@ -32,14 +32,14 @@ func (t Terms) UpgradeAdvice(v View) string {
 // needsUpgrade reports whether the month needs a first score that no bank will send: the terms are
 // outdated, or were so when the current attempt began, and it can no longer be replaced.
 func (f *Fold) needsUpgrade(v View) bool {
-	unverified := 0
+	outdated := 0
 	for _, bank := range f.terms.Members {
-		if f.Seat(v.Session, bank).unverified {
-			unverified++
+		if f.Seat(v.Session, bank).outdated {
+			outdated++
 		}
 	}
 	// Malicious banks alone must not be able to make an attempt look outdated.
-	stuck := unverified > f.terms.Threshold && f.hasScores(v.Session)
+	stuck := outdated > f.terms.Threshold && f.hasScores(v.Session)
 	allSent := len(v.Names(Sent, Done, Spent, Absent)) == len(v.Banks)
 	return (f.terms.Outdated || stuck) && v.Phase != PhaseDone && !allSent
 }

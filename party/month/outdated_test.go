@@ -41,15 +41,15 @@ func TestOutdatedTerms(t *testing.T) {
 // After the terms are upgraded, an old attempt with the scores of some banks still needs a repeat.
 // Malicious banks alone cannot claim that.
 func TestUnverifiedAttemptUnderNewTerms(t *testing.T) {
-	for unverified, want := range map[string]bool{"abc": true, "a": false} {
+	for outdated, want := range map[string]bool{"abc": true, "a": false} {
 		fold := month.New(month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c"},
 			Threshold: 1, Edition: 2, Retries: true})
 		for _, r := range parse("abc head 0 old, abc head 1, a sent old") {
-			r.Unverified = strings.Contains(unverified, r.From)
+			r.Outdated = strings.Contains(outdated, r.From)
 			fold.Apply(r)
 		}
 		if view := fold.View(now); view.Outdated != want || strings.Contains(view.Action, "--repeat") != want {
-			t.Errorf("%s: %+v", unverified, view)
+			t.Errorf("%s: %+v", outdated, view)
 		}
 	}
 }
