@@ -125,7 +125,7 @@
 // In these rounds no single member can end the session. A member that aborts or violates the
 // protocol is said to have left: the others record the reason ([Machine.Left]) and continue without
 // it. If no majority agrees, a party may still compute a result from the messages it has read
-// ([Machine.Hold]).
+// ([Machine.FinishAlone]).
 //
 // # Restart
 //

@@ -14,7 +14,7 @@ import (
 // identity's seed instead of by X25519, so they have post-quantum protection from the start.
 func NewHybridKeys(id *Identity, session Session, input [32]byte) (SessionKeys, error) {
 	keys, err := NewSessionKeys(id, session, input)
-	if self, member := session.Roster.Index(id.name); member && err == nil {
+	if self, isMember := session.Roster.Index(id.name); isMember && err == nil {
 		own := seal.Derive(id.seed[:], "riskprop/v1 own pair", []byte(session.Proto), []byte(session.ID))
 		keys.pairs[self] = seal.RestorePair(own)
 	}

@@ -22,7 +22,7 @@ func (id *Identity) SignNote(roster *schema.Roster, slot schema.Slot, head schem
 // the slot after the member's last head, and that head's transcript.
 func (id *Identity) SignAbort(slot schema.Slot, transcript [32]byte, reason, software string) []byte {
 	head := schema.Head{
-		Protocol: schema.Protocol6, Transcript: transcript, Software: schema.Version(software),
+		Protocol: schema.Protocol6, Transcript: transcript, Software: schema.SanitizeSoftware(software),
 		Abort: &schema.Abort{Reason: schema.Printable(reason)},
 	}
 	return schema.SignHead(slot, head, id.sign)

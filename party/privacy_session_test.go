@@ -161,7 +161,7 @@ const recordedNoise = 0.0001
 
 // newestVersion returns the highest manifest version.
 func newestVersion() uint8 {
-	version := uint8(schema.ManifestVersion)
+	version := uint8(schema.ManifestVersion1)
 	for schema.VersionFeatures(version+1).Protocol != 0 {
 		version++
 	}
@@ -177,7 +177,7 @@ var recordings = make(map[recordedSetting]*recording)
 // the oldest version with alerts. A sample has only three banks in the newest version.
 func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 	long.NoRace(t)
-	for version := uint8(schema.ManifestVersion); version <= newestVersion(); version++ {
+	for version := uint8(schema.ManifestVersion1); version <= newestVersion(); version++ {
 		if long.Sampled() && version != newestVersion() {
 			continue
 		}
@@ -187,7 +187,7 @@ func forEachRecording(t *testing.T, test func(*testing.T, *recording)) {
 			settings = append(settings, recordedSetting{banks: 3, alerts: true})
 		}
 		switch {
-		case version == schema.ManifestVersion:
+		case version == schema.ManifestVersion1:
 			settings = append(settings, recordedSetting{banks: 8})
 		case version == newestVersion(), version == schema.ManifestVersion3 && long.Enabled():
 			settings = append(settings, recordedSetting{banks: 3, neighbourhood: true},
@@ -283,7 +283,7 @@ func (r *recording) run() error {
 // second period. More than three banks use the full randomizer.
 func (r *recording) setManifest(roster *schema.Roster) {
 	m := schema.PropagateManifest{Version: r.version, Session: "run", Roster: roster.Digest(), Periods: 1,
-		OwnFunds: true, ScoreBits: 44, WeightBits: 40, Delta: []uint64{1 << 39, 1 << 39}, MaxEdges: schema.MaxEdges,
+		OwnFunds: true, ScoreBits: 44, WeightBits: 40, Delta: []uint64{1 << 39, 1 << 39}, MaxEdges: schema.MaxEdges1,
 		FullRandomizer: r.banks > 3}
 	if m.OwnKey() {
 		m.KeyBits, m.Threshold = uint32(r.keyBits), uint32(r.threshold)

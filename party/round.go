@@ -57,8 +57,8 @@ type Plan struct {
 	// invalid one would end the session for its recipient, and no other member could see why.
 	Majority bool
 
-	// Protocol is the session's protocol version; 0 means schema.Protocol. It is read only from the
-	// first round's plan.
+	// Protocol is the session's protocol version; 0 means schema.Protocol4. It is read only from
+	// the first round's plan.
 	Protocol uint8
 
 	// The following fields describe the session's progress, mainly for reports and measurements.

@@ -67,7 +67,7 @@ func TestIdentityUsesItsWholeSeed(t *testing.T) {
 // In every protocol, the root key depends on the identity's secret while all public values stay the
 // same. It also changes with the session and the input.
 func TestRootIsSecretAndFresh(t *testing.T) {
-	for protocol := uint8(schema.Protocol); schema.Speaks(int(protocol)); protocol++ {
+	for protocol := uint8(schema.Protocol4); schema.Speaks(int(protocol)); protocol++ {
 		t.Run(fmt.Sprint("protocol ", protocol), func(t *testing.T) {
 			ids, roster := threeMembers(t)
 			id, session := ids[0], Session{Proto: schema.Propagate, Roster: roster}

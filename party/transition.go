@@ -82,9 +82,9 @@ func (m *Machine) advance(next *transition) {
 	m.left |= next.absent.Without(next.omitted)
 	m.reasons = next.reasons
 	m.keys = next.keys
-	if m.plan.hybrid && m.self >= 0 {
+	if m.plan.hybrid && !m.isAuditor() {
 		// A log can accept this machine's secrets, and yet show an earlier head of the party.
-		m.resumed = !m.computed.fresh || !slices.Equal(m.computed.refs, m.heads.byMember[m.self].head.Parts)
+		m.resumed = !m.computed.noneRestored || !slices.Equal(m.computed.refs, m.heads.byMember[m.self].head.Parts)
 	}
 	m.number += m.roundSpan()
 	m.enter(next.round, transcript)

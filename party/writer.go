@@ -41,9 +41,9 @@ type pendingMessage struct {
 
 // computedParts caches the output of writer.send so that withheld parts need not be recomputed.
 type computedParts struct {
-	refs     []schema.Ref // refs of all parts, in the order the head lists them
-	withheld []Effect
-	fresh    bool // no part was restored from the log
+	refs         []schema.Ref // refs of all parts, in the order the head lists them
+	withheld     []Effect
+	noneRestored bool // no part was restored from the log
 }
 
 func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
@@ -102,7 +102,7 @@ func (w *writer) send() error {
 		}
 	}
 	slices.SortStableFunc(w.refs, func(a, b schema.Ref) int { return strings.Compare(a.To, b.To) })
-	m.computed = computedParts{refs: w.refs, withheld: w.withheld, fresh: len(m.restored) == 0}
+	m.computed = computedParts{refs: w.refs, withheld: w.withheld, noneRestored: len(m.restored) == 0}
 	w.sign()
 	return nil
 }
@@ -117,7 +117,7 @@ func (w *writer) sign() {
 		if len(w.refs)-at <= m.PerPage {
 			slot.Page = 0
 			head.Kind = schema.Regular
-			head.Software = schema.Version(m.Software)
+			head.Software = schema.SanitizeSoftware(m.Software)
 		}
 		before := schema.Head{Parts: w.refs[:at]}
 		head.Parts = w.refs[at:min(at+m.PerPage, len(w.refs))]

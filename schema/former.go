@@ -11,7 +11,9 @@ func OpenAny(subject string, raw []byte, rosters []*Roster) (Event, error) {
 		if err != nil {
 			continue
 		}
-		if event.Head == nil || event.Head.Transcript != [32]byte{} || len(event.Head.Parts) > 0 {
+		// Open returns an empty head if the roster verifies the signature but not the contents.
+		isEmptyHead := event.Head != nil && event.Head.Transcript == [32]byte{} && len(event.Head.Parts) == 0
+		if !isEmptyHead {
 			return event, nil
 		}
 		best, failure = event, nil

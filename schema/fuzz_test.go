@@ -42,8 +42,8 @@ func FuzzOpenSigned(f *testing.F) {
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		slot := headSlot()
 		for slot.Page = range 2 {
-			subject, signed := slot.Subject(), envelope{Protocol: Protocol, Payload: payload}
-			signed.Signature = [64]byte(ed25519.Sign(signer("alice"), signedText(Protocol, subject, payload)))
+			subject, signed := slot.Subject(), envelope{Protocol: Protocol4, Payload: payload}
+			signed.Signature = [64]byte(ed25519.Sign(signer("alice"), signedText(Protocol4, subject, payload)))
 			event, err := Open(subject, Encode(signed), roster)
 			if err != nil {
 				wantUntrusted(t, err)

@@ -28,11 +28,6 @@ const (
 // head. A list of this length fits in MaxHead bytes even with the longest recipient names.
 const PerPage = 750
 
-// Protocol is the protocol version of sessions with a version 1 manifest; see also [Protocol5].
-// Every head record starts with its protocol version, so a reader can detect a mismatch without
-// understanding the payload.
-const Protocol = 4
-
 // Kind is the kind of a head.
 type Kind uint8
 
@@ -57,8 +52,8 @@ type Head struct {
 	Abort      *Abort   // why the sender aborts the session; nil if it does not
 	Software   string   // sender's self-reported program version; at most 64 bytes
 	Absent     []string `msgpack:"-"` // members that a vote proposes to omit, in roster order
-	// Protocol is the head's protocol version; 0 means the constant [Protocol]. When [Open] returns
-	// a head that it could not decode or validate, all other fields are zero.
+	// Protocol is the head's protocol version; 0 means [Protocol4]. When [Open] returns a head that
+	// it could not decode or validate, all other fields are zero.
 	Protocol uint8 `msgpack:"-"`
 	// Note is the content of a head of kind Noted; see also parseLegacyAbort.
 	Note *Note `msgpack:"-"`
@@ -104,6 +99,7 @@ func (h *Head) IsWithdrawal() bool {
 }
 
 // envelope is the signed wrapper in which a head is stored on the log. Payload is the encoded Head.
+// Protocol comes first, so a reader can detect a mismatch without understanding the payload.
 type envelope struct {
 	Protocol  uint8
 	Payload   []byte
@@ -161,7 +157,7 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 		}
 	}
 	switch {
-	case signed.Protocol == Protocol && err != nil:
+	case signed.Protocol == Protocol4 && err != nil:
 		return Event{}, err
 	case err != nil || !Speaks(int(signed.Protocol)):
 		// Return an empty head, because an error would make callers ignore the record. A program
@@ -181,7 +177,7 @@ func SignHead(slot Slot, head Head, key ed25519.PrivateKey) []byte {
 	if slot.Part != HeadPart {
 		panic("schema: a head in the slot of a part")
 	}
-	signed := envelope{Protocol: cmp.Or(head.Protocol, Protocol), Payload: encodeHead(head)}
+	signed := envelope{Protocol: cmp.Or(head.Protocol, Protocol4), Payload: encodeHead(head)}
 	if key != nil {
 		signed.Signature = [64]byte(ed25519.Sign(key, signedText(signed.Protocol, slot.Subject(), signed.Payload)))
 	}
@@ -246,7 +242,7 @@ func decodeHead(signed envelope) (head Head, err error) {
 	if head.Abort != nil {
 		head.Abort.Code = wire.Code
 	}
-	if signed.Protocol != Protocol {
+	if signed.Protocol != Protocol4 {
 		head.Protocol = signed.Protocol
 	}
 	if err == nil && (head.Kind > Noted || !bytes.Equal(encodeHead(head), signed.Payload)) {
@@ -286,7 +282,7 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 		return fmt.Errorf("%d parts from number %d on, %d is the highest", len(h.Parts), h.First, MaxPart)
 	}
 	for i, ref := range h.Parts {
-		if _, member := roster.Index(ref.To); !member && ref.To != All && !roster.allowFormer {
+		if _, isMember := roster.Index(ref.To); !isMember && ref.To != All && !roster.allowFormer {
 			return fmt.Errorf("part for %.40q, which is not a member", ref.To)
 		}
 		if ref.Size == 0 || ref.Size > MaxRecord {
@@ -310,7 +306,7 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 	if err := h.validateTyped(slot); err != nil || h.Abort == nil {
 		return err
 	}
-	if _, member := roster.Index(h.Abort.Culprit); !member && h.Abort.Culprit != "" {
+	if _, isMember := roster.Index(h.Abort.Culprit); !isMember && h.Abort.Culprit != "" {
 		return fmt.Errorf("abort blames %.40q, which is not a member", h.Abort.Culprit)
 	}
 	if len(h.Parts) > 0 || h.Abort.Reason != Printable(h.Abort.Reason) {
@@ -373,9 +369,8 @@ func (r Ref) Verify(raw []byte) error {
 	return nil
 }
 
-// Version sanitizes text for use as Head.Software, making it printable and truncating it to 64
-// bytes.
-func Version(text string) string {
+// SanitizeSoftware makes a program version valid as Head.Software: printable, and at most 64 bytes.
+func SanitizeSoftware(text string) string {
 	text = Printable(text)
 	return strings.ToValidUTF8(text[:min(len(text), maxSoftware)], "")
 }

@@ -128,17 +128,17 @@ func TestOpenRefusesOtherSigners(t *testing.T) {
 		return Encode(envelope{Protocol: version, Payload: payload,
 			Signature: [64]byte(ed25519.Sign(signer("alice"), text))})
 	}
-	if _, err := Open(subject, seal(Protocol, signedText(Protocol, subject, payload)), roster); err != nil {
+	if _, err := Open(subject, seal(Protocol4, signedText(Protocol4, subject, payload)), roster); err != nil {
 		t.Errorf("the control: %v", err)
 	}
-	wantOpenRejects(t, roster, "another protocol than was signed", subject, seal(Protocol+1, signedText(Protocol, subject, payload)))
+	wantOpenRejects(t, roster, "another protocol than was signed", subject, seal(Protocol4+1, signedText(Protocol4, subject, payload)))
 	other, err := Open(subject, seal(Protocol8+1, signedText(Protocol8+1, subject, payload)), roster)
 	if err != nil || !reflect.DeepEqual(other.Head, &Head{Protocol: Protocol8 + 1}) {
 		t.Errorf("a head of another protocol: %+v, %v", other.Head, err)
 	}
-	wantOpenRejects(t, roster, "the payload alone is signed", subject, seal(Protocol, payload))
-	wantOpenRejects(t, roster, "no purpose is signed", subject, seal(Protocol, append([]byte(subject+"\n"), payload...)))
-	wantOpenRejects(t, roster, "no signature", subject, Encode(envelope{Protocol: Protocol, Payload: payload}))
+	wantOpenRejects(t, roster, "the payload alone is signed", subject, seal(Protocol4, payload))
+	wantOpenRejects(t, roster, "no purpose is signed", subject, seal(Protocol4, append([]byte(subject+"\n"), payload...)))
+	wantOpenRejects(t, roster, "no signature", subject, Encode(envelope{Protocol: Protocol4, Payload: payload}))
 }
 
 // Open must reject a signature whose scalar s is replaced by s + L, where L is the group order (RFC
@@ -211,8 +211,8 @@ func TestLargestHeads(t *testing.T) {
 
 func TestOpenCapsTheSizeOfAHead(t *testing.T) {
 	payload := make([]byte, MaxHead) // the signature is valid, but the record is too large
-	big := envelope{Protocol: Protocol, Payload: payload}
-	big.Signature = [64]byte(ed25519.Sign(signer("alice"), signedText(Protocol, headSlot().Subject(), payload)))
+	big := envelope{Protocol: Protocol4, Payload: payload}
+	big.Signature = [64]byte(ed25519.Sign(signer("alice"), signedText(Protocol4, headSlot().Subject(), payload)))
 	bytes := allocated(func() { wantOpenRejects(t, testRoster(t), "an oversized head", headSlot().Subject(), Encode(big)) })
 	if floor := allocated(func() { Encode(big) }); bytes > floor+1<<20 {
 		t.Errorf("refusing an oversized head allocates %d bytes", bytes-floor)

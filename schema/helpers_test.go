@@ -147,7 +147,7 @@ var keygenManifests = rapid.Custom(func(t *rapid.T) KeygenManifest {
 })
 
 // versions generates manifest version numbers, about half of them supported.
-var versions = rapid.OneOf(rapid.Uint8Range(ManifestVersion, ManifestVersion5), rapid.Uint8())
+var versions = rapid.OneOf(rapid.Uint8Range(ManifestVersion1, ManifestVersion5), rapid.Uint8())
 
 var propagateManifests = rapid.Custom(func(t *rapid.T) PropagateManifest {
 	number := func(name string) uint32 { return rapid.Uint32().Draw(t, name) }

@@ -81,20 +81,16 @@ type Announcement struct {
 	Commitment [32]byte // hiding commitment to the member's data
 }
 
-// ManifestVersion is the version of [KeygenManifest] and [PropagateManifest] in protocol 4. See
-// also [ManifestVersion2].
-const ManifestVersion = 1
-
 // ShareUnit represents 100 % in the manifest fields that are given in millionths.
 const ShareUnit = 1_000_000
 
 // MaxAccounts is the maximum number of accounts per bank.
 const MaxAccounts = 1 << 24
 
-// MaxEdges is the largest number of edges between two banks in a manifest of version 1.
-const MaxEdges = 1 << 27
+// MaxEdges1 is the largest number of edges between two banks in a manifest of version 1.
+const MaxEdges1 = 1 << 27
 
-// MaxEdges2 replaces [MaxEdges] from manifest version 2 on. It is large enough for a country with
+// MaxEdges2 replaces [MaxEdges1] from manifest version 2 on. It is large enough for a country with
 // 500 million payments, even if half of them are between the same two banks.
 const MaxEdges2 = 1 << 28
 
@@ -207,7 +203,7 @@ func keySizes() []uint32 { return []uint32{256, 512, 1024, 2048, 3072, 4096} }
 func (m KeygenManifest) Validate(members int) error {
 	switch {
 	case m.Protocol() == 0:
-		return fmt.Errorf("unsupported version %d: expected %d or %d", m.Version, ManifestVersion, ManifestVersion2)
+		return fmt.Errorf("unsupported version %d: expected %d or %d", m.Version, ManifestVersion1, ManifestVersion2)
 	case !slices.Contains(keySizes(), m.KeyBits):
 		return fmt.Errorf("key_bits must be one of %v, got %d", keySizes(), m.KeyBits)
 	case m.Kappa < 40 || m.Kappa > 256:
@@ -230,7 +226,7 @@ func (m KeygenManifest) Validate(members int) error {
 func (m PropagateManifest) Validate() error {
 	switch {
 	case m.Protocol() == 0:
-		return fmt.Errorf("unsupported version %d: expected %d to %d", m.Version, ManifestVersion, ManifestVersion5)
+		return fmt.Errorf("unsupported version %d: expected %d to %d", m.Version, ManifestVersion1, ManifestVersion5)
 	case m.Periods < 1 || m.Periods > 10000:
 		return fmt.Errorf("periods must be between 1 and 10000, got %d", m.Periods)
 	case m.Iterations() < 1 || m.Iterations() > MaxIterations:
@@ -243,7 +239,7 @@ func (m PropagateManifest) Validate() error {
 		return fmt.Errorf("grace must be at most %d s, got %d s", maxGrace, m.Grace)
 	case m.MaxEdges < 1 || m.MaxEdges > MaxEdges2:
 		return fmt.Errorf("max_edges must be between 1 and 2^28, got %d", m.MaxEdges)
-	case m.MaxEdges > MaxEdges && !m.extended():
+	case m.MaxEdges > MaxEdges1 && !m.extended():
 		return fmt.Errorf("max_edges %d is above 2^27, which needs version: 5", m.MaxEdges)
 	case m.WeightBits < 8 || m.WeightBits > 62:
 		return fmt.Errorf("weight_bits must be between 8 and 62, got %d", m.WeightBits)

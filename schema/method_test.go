@@ -18,7 +18,7 @@ func TestValidateMethod(t *testing.T) {
 		t.Fatalf("%d iterations, %v", m.Iterations(), m.Validate())
 	}
 	for name, change := range map[string]func(*PropagateManifest){
-		"version 1":       func(m *PropagateManifest) { m.Version = ManifestVersion },
+		"version 1":       func(m *PropagateManifest) { m.Version = ManifestVersion1 },
 		"two periods":     func(m *PropagateManifest) { m.Periods = 2 },
 		"delta":           func(m *PropagateManifest) { m.Delta = []uint64{1} },
 		"own funds":       func(m *PropagateManifest) { m.OwnFunds = true },

@@ -35,7 +35,7 @@ func TestNotesInBothForms(t *testing.T) {
 			t.Errorf("%+v has the text %q", note, note.Text())
 		}
 		for protocol, head := range map[uint8]Head{
-			Protocol:  {Abort: &Abort{Reason: text}},
+			Protocol4: {Abort: &Abort{Reason: text}},
 			Protocol6: {Protocol: Protocol6, Kind: Noted, Note: &note},
 			Protocol7: {Protocol: Protocol7, Kind: Noted, Note: &note},
 		} {
@@ -52,7 +52,7 @@ func TestAbortCodes(t *testing.T) {
 		protocol           uint8
 		reason, code, want string
 	}{
-		{Protocol, late, "", AbortDeadline},
+		{Protocol4, late, "", AbortDeadline},
 		{Protocol5, "deadline is none here and 1 at bob", "disagree", ""},
 		{Protocol6, "no words", AbortDeadline, AbortDeadline},
 		{Protocol6, late, "blame", "blame"},

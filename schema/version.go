@@ -4,10 +4,11 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 )
 
-// Manifest versions and the protocols that they select. Version 1 ([ManifestVersion]) selects
-// [Protocol], version 2 selects Protocol5, and so on. A manifest has the same version as its
-// session file.
+// Manifest versions and the protocols that they select. Version 1 selects Protocol4, version 2
+// selects Protocol5, and so on. A manifest has the same version as its session file.
 const (
+	ManifestVersion1 = 1
+	Protocol4        = 4
 	ManifestVersion2 = 2
 	Protocol5        = 5
 	ManifestVersion3 = 3 // valid only for propagation manifests
@@ -43,8 +44,8 @@ type Features struct {
 // unknown. It is the central table of differences between versions.
 func VersionFeatures(version uint8) Features {
 	switch version {
-	case ManifestVersion:
-		return Features{Protocol: Protocol, Keygen: true}
+	case ManifestVersion1:
+		return Features{Protocol: Protocol4, Keygen: true}
 	case ManifestVersion2:
 		return Features{Protocol: Protocol5, Keygen: true, Extended: true, Reconciles: true, PlainInitial: true}
 	case ManifestVersion3:
@@ -66,11 +67,11 @@ func VersionFeatures(version uint8) Features {
 // ProtocolFeatures is like [VersionFeatures] but takes a protocol number.
 func ProtocolFeatures(protocol uint8) Features {
 	// Protocols and manifest versions are both numbered consecutively.
-	return VersionFeatures(protocol - Protocol + ManifestVersion)
+	return VersionFeatures(protocol - Protocol4 + ManifestVersion1)
 }
 
 // Speaks reports whether this program implements the given protocol version.
-func Speaks(protocol int) bool { return Protocol <= protocol && protocol <= Protocol8 }
+func Speaks(protocol int) bool { return Protocol4 <= protocol && protocol <= Protocol8 }
 
 // Protocol returns the protocol of the session, or 0 if the version is invalid for key generation.
 func (m KeygenManifest) Protocol() uint8 {

@@ -267,7 +267,7 @@ func (a *audit) run(ctx context.Context) (*Report, error) {
 func (a *audit) report(ctx context.Context) (*Report, error) {
 	first := a.sources.first()
 	r := &Report{
-		Version: reportVersion, Reader: first.reader, Software: config.Build(), Protocol: schema.Protocol,
+		Version: reportVersion, Reader: first.reader, Software: config.Build(), Protocol: schema.Protocol4,
 		Now: a.now().UTC(), live: len(a.Files) == 0,
 	}
 	for _, s := range a.sources.list {

@@ -36,7 +36,7 @@ func (s *fixture) playOwnKeyUntil(version uint8, size int, stop string) (as, gra
 	roster := s.Consortium.Roster()
 	session := party.Session{Proto: schema.Propagate, ID: "run-2026", Roster: roster}
 	manifest := schema.PropagateManifest{Version: version, Session: session.ID, Roster: roster.Digest(),
-		Periods: uint32(size), KeyBits: 256, Threshold: 1, MaxEdges: schema.MaxEdges, AlertShare: 20_000, ScoreBits: 24,
+		Periods: uint32(size), KeyBits: 256, Threshold: 1, MaxEdges: schema.MaxEdges1, AlertShare: 20_000, ScoreBits: 24,
 		WeightBits: 28, Delta: slices.Repeat([]uint64{1 << 27}, size)}
 	var readers []*partytest.Reader
 	for i, name := range roster.Names() {

@@ -40,7 +40,7 @@ func sampleReport(rounds int, text string) *Report {
 	s.timeline()
 	return concluded(&Report{Holds: true, Source: "run.rplog" + text, Reader: "auditor" + text, Software: "v1.2.0" + text, Now: at,
 		Consortium: Consortium{Fingerprint: "e3cb-f2d3-7e72-1b30-e066-526f-9d82-16e8", Members: members, Threshold: 1},
-		Protocol:   schema.Protocol, Sessions: []*Session{s}})
+		Protocol:   schema.Protocol4, Sessions: []*Session{s}})
 }
 
 // concluded fills in r's verdict and answers, and returns r.

@@ -274,7 +274,7 @@ func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine,
 	if err != nil {
 		return false, err
 	}
-	return machine.Done() || machine.Hold(), nil
+	return machine.Done() || machine.FinishAlone(), nil
 }
 
 // assess fills in the timeline, verdict, key and score release details of s after it has been

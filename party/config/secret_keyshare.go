@@ -112,7 +112,7 @@ func parseKeyShare(file string, data []byte) (KeyShare, error) {
 	share := KeyShare{Name: m.name("name"), Session: m.session("session")}
 	manifest := &share.Manifest
 	*manifest = schema.KeygenManifest{
-		Version: schema.ManifestVersion, Session: share.Session, Roster: m.hex32("roster"),
+		Version: schema.ManifestVersion1, Session: share.Session, Roster: m.hex32("roster"),
 		KeyBits: m.count32("key_bits"), Threshold: m.count32("threshold"), Kappa: m.count32("kappa"),
 		Batch: m.count32("batch"), TrialTo: m.count32("trial_to"),
 	}

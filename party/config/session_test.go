@@ -302,7 +302,7 @@ func TestParseSessionErrors(t *testing.T) {
 }
 
 // TestDefaults pins the defaults of session files. Members on different releases share the same
-// file, so changing a default requires incrementing schema.Protocol to alert them to the mismatch.
+// file, so changing a default requires incrementing schema.Protocol4 to alert them to the mismatch.
 func TestDefaults(t *testing.T) {
 	c := testConsortium(t)
 	var got []string
@@ -336,8 +336,8 @@ func TestDefaults(t *testing.T) {
 		"version=1 session=r key_session=k periods=1 delta=0.5 score_bits=32 weight_bits=32 rules=own_funds leave_out=[] outside=income " +
 		"min_sources=0 mismatch=ignore randomizer=short disclosure.max_single_source=none covers= max_runs=0 max_accounts=0 " +
 		"max_edges=4194304 grace=60s deadline=none"
-	if text := strings.Join(got, " "); schema.Protocol != protocol || text != want {
-		t.Errorf("protocol %d: %s", schema.Protocol, text)
+	if text := strings.Join(got, " "); schema.Protocol4 != protocol || text != want {
+		t.Errorf("protocol %d: %s", schema.Protocol4, text)
 	}
 }
 

@@ -60,7 +60,7 @@ func runTraced(n, threshold, batch int) (*tracedSession, error) {
 	if err != nil {
 		return nil, err
 	}
-	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: "watched", Roster: roster.Digest(),
+	manifest := schema.KeygenManifest{Version: schema.ManifestVersion1, Session: "watched", Roster: roster.Digest(),
 		KeyBits: 256, Threshold: uint32(threshold), Kappa: 80, Batch: uint32(batch), TrialTo: 1000}
 	w := &tracedSession{Trace: keygen.NewTrace(n), n: n, t: threshold}
 	if w.form, err = biprime.NewForm(256, n); err != nil {

@@ -95,7 +95,7 @@ func (n *node) tick(now time.Time) error {
 	if w.since.IsZero() {
 		w.since, w.reported = now, now
 	}
-	awaitingVotes := m.Enough()
+	awaitingVotes := m.HasEnoughHeads()
 	if awaitingVotes {
 		var err error
 		if awaitingVotes, err = n.waitForVotes(now); err != nil {
@@ -233,8 +233,8 @@ func (n *node) vote(overdue bool) error {
 }
 
 // finishLocally tries to compute the result from the available messages, without waiting for the
-// other members; see [party.Machine.Hold]. On success it returns true and errFinished. cause is the
-// error that ended the session, if any, and is only logged.
+// other members; see [party.Machine.FinishAlone]. On success it returns true and errFinished. cause
+// is the error that ended the session, if any, and is only logged.
 func (n *node) finishLocally(cause error) (held bool, err error) {
 	if !n.Machine.Majority() {
 		return false, nil
@@ -244,7 +244,7 @@ func (n *node) finishLocally(cause error) (held bool, err error) {
 			return false, err // the party retries after a restart
 		}
 	}
-	if !n.Machine.Done() && !n.Machine.Hold() {
+	if !n.Machine.Done() && !n.Machine.FinishAlone() {
 		return false, nil
 	}
 	n.Logger.Warn().AnErr("cause", cause).Msg("the members did not end the session together; this party has its result")

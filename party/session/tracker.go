@@ -120,7 +120,7 @@ func (t *Tracker) observe(e node.Event) {
 		t.caughtUp = true
 	}
 	t.awaited = t.machine.Waiting()
-	t.enough = t.machine.Enough()
+	t.enough = t.machine.HasEnoughHeads()
 	t.excluded = t.machine.Excluded()
 	t.mu.Unlock()
 	if e.Kind == node.CaughtUp && t.onChange != nil {

@@ -280,8 +280,8 @@ func TestVotesForChangingSets(t *testing.T) {
 }
 
 // TestHeldResult stops everyone but alice after they send their heads. Alice cannot complete the
-// round, but Hold must give her the result, even after a restart or if a majority aborts. If nobody
-// aborts, the others get the result when they return.
+// round, but FinishAlone must give her the result, even after a restart or if a majority aborts. If
+// nobody aborts, the others get the result when they return.
 func TestHeldResult(t *testing.T) {
 	for _, abort := range []bool{false, true} {
 		w := newBallot(t)
@@ -313,7 +313,7 @@ func TestHeldResult(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			if !r.Machine.Hold() || !strings.Contains(verdict(r, nil), "without 0") {
+			if !r.Machine.FinishAlone() || !strings.Contains(verdict(r, nil), "without 0") {
 				t.Errorf("%q: %s", r.Machine.Self(), verdict(r, nil))
 			}
 		}
@@ -323,12 +323,13 @@ func TestHeldResult(t *testing.T) {
 	}
 }
 
-// TestHoldNeedsMajority checks that Hold fails until the party has read messages from a majority.
-func TestHoldNeedsMajority(t *testing.T) {
+// TestFinishAloneNeedsMajority checks that FinishAlone fails until the party has read messages from
+// a majority.
+func TestFinishAloneNeedsMajority(t *testing.T) {
 	w := newBallot(t)
 	alice, bob := w.reader(t, 0), w.reader(t, 1)
 	run(t, alice, bob)
-	if alice.Machine.Hold() {
+	if alice.Machine.FinishAlone() {
 		t.Error("two of five are enough for a result")
 	}
 }

@@ -30,7 +30,7 @@ func newConsortium(t testing.TB, n, threshold int) *consortium {
 	if err != nil {
 		t.Fatal(err)
 	}
-	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: "k",
+	manifest := schema.KeygenManifest{Version: schema.ManifestVersion1, Session: "k",
 		Roster: roster.Digest(), KeyBits: 256, Threshold: uint32(threshold), Kappa: 80, Batch: 32, TrialTo: 4096}
 	return &consortium{roster: roster, ids: ids, manifest: manifest}
 }

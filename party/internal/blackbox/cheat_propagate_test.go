@@ -33,7 +33,7 @@ func newBanks(t testing.TB, n, threshold int) *banks {
 	q := newConsortium(t, n, threshold)
 	b := &banks{consortium: q, keygen: replaytest.NewLog(t, q.roster)}
 	b.keys = q.keys(t, b.keygen)
-	b.manifest = schema.PropagateManifest{Version: schema.ManifestVersion, Session: "p", KeySession: q.manifest.Session,
+	b.manifest = schema.PropagateManifest{Version: schema.ManifestVersion1, Session: "p", KeySession: q.manifest.Session,
 		Roster: q.roster.Digest(), Key: b.keys[0].ID,
 		Periods: 1, Delta: []uint64{fixed.Delta(0.5, 40)}, ScoreBits: 32, WeightBits: 40, MaxAccounts: 8, MaxEdges: 5}
 	return b

@@ -268,7 +268,7 @@ func (v *voteSession) settle(p *voteParty) {
 
 // giveUp simulates a timeout: p aborts if it is blocked waiting for other members.
 func (v *voteSession) giveUp(p *voteParty) {
-	if p.ended != nil || p.Done() || p.HeadsComplete() || p.read < len(v.log.Heads) || p.Enough() ||
+	if p.ended != nil || p.Done() || p.HeadsComplete() || p.read < len(v.log.Heads) || p.HasEnoughHeads() ||
 		p.sent <= p.Number() || p.member == v.vote.Members {
 		return
 	}

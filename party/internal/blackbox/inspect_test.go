@@ -52,7 +52,7 @@ func stateDigest(m *party.Machine, ignored ...string) [32]byte {
 func digestBesideCollector(m *party.Machine) [32]byte { return stateDigest(m, "collector") }
 
 // digestBesideObjections is like stateDigest but ignores m.objections in a round decided by votes.
-// That field is updated even on a fatal error, for use by [party.Machine.Hold].
+// That field is updated even on a fatal error, for use by [party.Machine.FinishAlone].
 func digestBesideObjections(m *party.Machine) [32]byte {
 	if field(reflect.ValueOf(m).Elem(), "plan", "Majority").Bool() {
 		return stateDigest(m, "objections")

@@ -22,7 +22,7 @@ import (
 // one four-byte element and sends count elements to every member, including itself.
 type echo struct {
 	members, rounds, count int
-	protocol               uint8 // 0 means schema.Protocol
+	protocol               uint8 // 0 means schema.Protocol4
 	inboxes                []party.Inbox
 	verify                 func(party.Message, []byte) error
 	next                   func(party.Inbox) error
@@ -80,7 +80,7 @@ func (r *echo) Next(in party.Inbox) (party.Round, error) {
 
 // forOldestAndNewest runs test for protocols 4 and 7, whose heads and session keys differ.
 func forOldestAndNewest(t *testing.T, test func(t *testing.T, protocol uint8)) {
-	for _, protocol := range []uint8{schema.Protocol, schema.Protocol7} {
+	for _, protocol := range []uint8{schema.Protocol4, schema.Protocol7} {
 		t.Run(fmt.Sprint("protocol ", protocol), func(t *testing.T) { test(t, protocol) })
 	}
 }

@@ -153,7 +153,7 @@ func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 					}
 				}
 				continue
-			case rnd.IntN(rate) == 0 && p.Machine.Enough():
+			case rnd.IntN(rate) == 0 && p.Machine.HasEnoughHeads():
 				p.Close()
 				if _, err := p.Settle(); err != nil {
 					return err
@@ -211,7 +211,7 @@ func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 			}
 		}
 		for _, p := range procs {
-			if p.ended == nil && p.Machine.Enough() && rnd.IntN(2) == 0 {
+			if p.ended == nil && p.Machine.HasEnoughHeads() && rnd.IntN(2) == 0 {
 				if _, err := p.Settle(); err != nil {
 					return fmt.Errorf("seed %d, at the end: member %d: %w", seed, p.member, err)
 				}

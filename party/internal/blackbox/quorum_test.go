@@ -143,8 +143,8 @@ func TestAuditorDoesNotVote(t *testing.T) {
 	w := newWorld(t)
 	alice, bob, auditor := w.voter(t, 0), w.voter(t, 1), w.voter(t, -1)
 	run(t, alice, bob, auditor)
-	if did, err := auditor.Settle(); did || err != nil || !auditor.Machine.Enough() {
-		t.Errorf("voted: %t, %v; there are enough heads: %t", did, err, auditor.Machine.Enough())
+	if did, err := auditor.Settle(); did || err != nil || !auditor.Machine.HasEnoughHeads() {
+		t.Errorf("voted: %t, %v; there are enough heads: %t", did, err, auditor.Machine.HasEnoughHeads())
 	}
 }
 

@@ -123,7 +123,7 @@ func (s *scenario) consortium(t *testing.T, d *datadriven.TestData) {
 }
 
 func (s *scenario) manifest(bits, threshold, batch int, session string) schema.KeygenManifest {
-	return schema.KeygenManifest{Version: schema.ManifestVersion, Session: session, Roster: s.roster.Digest(),
+	return schema.KeygenManifest{Version: schema.ManifestVersion1, Session: session, Roster: s.roster.Digest(),
 		KeyBits: uint32(bits), Threshold: uint32(threshold), Kappa: 80, Batch: uint32(batch), TrialTo: 4096}
 }
 
@@ -183,7 +183,7 @@ func (s *scenario) bank(t *testing.T, d *datadriven.TestData) {
 }
 
 func (s *scenario) propagate(t *testing.T, d *datadriven.TestData) {
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: stringArg(d, "session", ""),
+	manifest := schema.PropagateManifest{Version: schema.ManifestVersion1, Session: stringArg(d, "session", ""),
 		KeySession: "keys", Roster: s.roster.Digest(),
 		Key: s.keys[0].ID, Periods: uint32(intArg(t, d, "periods", 1)), ScoreBits: 32, WeightBits: 40, MaxAccounts: 100, MaxEdges: 100,
 		FailOnMismatch: stringArg(d, "mismatch", "ignore") == "fail"}

@@ -23,7 +23,7 @@ import (
 func keygenSession(t *testing.T) (partytest.Session, func(member int, alter alteration) *party.Machine) {
 	t.Helper()
 	w := newWorld(t)
-	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: "s36", Roster: w.roster.Digest(),
+	manifest := schema.KeygenManifest{Version: schema.ManifestVersion1, Session: "s36", Roster: w.roster.Digest(),
 		KeyBits: 256, Threshold: 1, Kappa: 80, Batch: 4, TrialTo: 4096}
 	first, err := keygen.Start(manifest, w.roster)
 	if err != nil {
@@ -79,7 +79,7 @@ func (w *world) begin(t *testing.T, session party.Session, member int, input [32
 
 // propagateSession returns a propagation between three banks, with a small key and two iterations.
 func propagateSession(t *testing.T) (partytest.Session, func(member int, alter alteration) *party.Machine) {
-	return propagateVersion(t, schema.ManifestVersion)
+	return propagateVersion(t, schema.ManifestVersion1)
 }
 
 // propagateSession5 is like propagateSession but uses protocol 5.
@@ -135,7 +135,7 @@ const (
 // smallKeys generates a 512-bit threshold key for alice, bob and charlie.
 func (w *world) smallKeys(t *testing.T) []*keygen.Done {
 	t.Helper()
-	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: "key", Roster: w.roster.Digest(),
+	manifest := schema.KeygenManifest{Version: schema.ManifestVersion1, Session: "key", Roster: w.roster.Digest(),
 		KeyBits: 512, Threshold: 1, Kappa: 80, Batch: 64, TrialTo: 4096}
 	first, err := keygen.Start(manifest, w.roster)
 	if err != nil {

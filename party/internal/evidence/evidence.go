@@ -139,7 +139,8 @@ func (f *File) readDocuments() error {
 	if f.Version > version || (f.Protocol > 0 && !schema.Speaks(f.Protocol)) {
 		return fmt.Errorf("%w: it has version %d and protocol %d, "+
 			"but this program reads up to version %d and protocols %d to %d: use riskprop %s, which wrote it",
-			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol8, schema.Version(f.Software))
+			ErrOther, f.Version, f.Protocol, version, schema.Protocol4, schema.Protocol8,
+			schema.SanitizeSoftware(f.Software))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()

@@ -74,7 +74,7 @@ func parseSummary(text []byte) (Summary, error) {
 	err := json.Unmarshal(text, &s)
 	if s.Version > headsVersion {
 		return Summary{}, fmt.Errorf("%w: it has version %d: use riskprop %s, which wrote it",
-			ErrOther, s.Version, schema.Version(s.Software))
+			ErrOther, s.Version, schema.SanitizeSoftware(s.Software))
 	}
 	if err != nil || s.Version != headsVersion || !logName.MatchString(s.Log) || schema.ValidateName(s.Saver) != nil {
 		return Summary{}, fmt.Errorf("it has no valid %s; %w", headsFile, archive.ErrDamaged)

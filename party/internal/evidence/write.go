@@ -20,7 +20,7 @@ import (
 // call.
 func Write(ctx context.Context, path string, c *config.Consortium, reader Reader, sessions []party.Session,
 	progress func(bytes int64)) error {
-	contents := Contents{Version: 1, Protocol: schema.Protocol, Software: config.Build(), Reader: reader.Name}
+	contents := Contents{Version: 1, Protocol: schema.Protocol4, Software: config.Build(), Reader: reader.Name}
 	if reader.Terms != nil {
 		contents.Version, contents.Terms = version, reader.Terms
 	}

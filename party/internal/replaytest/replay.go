@@ -76,7 +76,7 @@ func (s *scenario) restart(m party.Machine, afterDeadline bool) outcome {
 	}
 	_, err := node.Run(ctx, config)
 	if errors.Is(err, errWaiting) {
-		s.hold(&m)
+		s.finishAlone(&m)
 	}
 	return outcomeOf(&m, err)
 }
@@ -115,7 +115,7 @@ func (s *scenario) replay(m party.Machine, early float64) outcome {
 			}
 		}
 	}
-	s.hold(&m)
+	s.finishAlone(&m)
 	return outcomeOf(&m, nil)
 }
 
@@ -156,15 +156,16 @@ func (s *scenario) apply(m *party.Machine, subject string) error {
 // conclude first tries to compute a result from the messages already on the log, as a node does.
 func (s *scenario) conclude(m *party.Machine, err error) outcome {
 	if err != nil && party.VerdictOf(err).Ended() {
-		s.hold(m)
+		s.finishAlone(m)
 	}
 	return outcomeOf(m, err)
 }
 
-// hold applies the available parts to m and tries to finish the session; see [party.Machine.Hold].
-func (s *scenario) hold(m *party.Machine) {
+// finishAlone applies the available parts to m and tries to finish the session; see
+// [party.Machine.FinishAlone].
+func (s *scenario) finishAlone(m *party.Machine) {
 	for _, slot := range m.Prefetch() {
 		_ = s.apply(m, slot.Subject()) // invalid parts are skipped
 	}
-	m.Hold()
+	m.FinishAlone()
 }

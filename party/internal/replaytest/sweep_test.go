@@ -188,7 +188,7 @@ func TestFalseShareGivesNoResult(t *testing.T) {
 			}
 			p.finish()
 			for member, r := range p.readers {
-				if !errors.Is(r.Err(), ladder.ErrInconsistent) || r.Machine.Hold() {
+				if !errors.Is(r.Err(), ladder.ErrInconsistent) || r.Machine.FinishAlone() {
 					t.Errorf("liar %d, last %d: member %d is in %s: %v", cheater, last, member, r.Machine.Name(), r.Err())
 				}
 			}
@@ -231,7 +231,7 @@ func (s *fixture) voteAtRandom(t *testing.T, r round, seed uint64) *execution {
 			p.abort(member)
 		case choice == 1:
 			p.stopped |= party.SetOf(member)
-		case choice < 8 && p.readers[member].Machine.Enough():
+		case choice < 8 && p.readers[member].Machine.HasEnoughHeads():
 			must(p.readers[member].Settle())
 		}
 	}

@@ -37,7 +37,7 @@ func newConsortium(t testing.TB, n, threshold, bits int) *consortium {
 		t.Fatal(err)
 	}
 	return &consortium{roster, ids, schema.KeygenManifest{
-		Version: schema.ManifestVersion, Session: "test", Roster: roster.Digest(), KeyBits: uint32(bits),
+		Version: schema.ManifestVersion1, Session: "test", Roster: roster.Digest(), KeyBits: uint32(bits),
 		Threshold: uint32(threshold), Kappa: 80, Batch: 64, TrialTo: 4096,
 	}}
 }

@@ -27,7 +27,7 @@ import (
 func benchKeygen(b *testing.B, roster *schema.Roster, ids []*party.Identity,
 	session string, bits int) ([]*keygen.Done, []node.Stats) {
 	b.Helper()
-	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: session, Roster: roster.Digest(),
+	manifest := schema.KeygenManifest{Version: schema.ManifestVersion1, Session: session, Roster: roster.Digest(),
 		KeyBits: uint32(bits), Threshold: 1, Kappa: 80, Batch: 384, TrialTo: 1 << 17}
 	store := mem.NewStore()
 	var configs []node.Config
@@ -125,7 +125,7 @@ func benchPropagate(b *testing.B, roster *schema.Roster, ids []*party.Identity, 
 	ledgers []*ledger.Ledger) (bytes int64) {
 	b.Helper()
 	delta := fixed.Delta(0.5, 40)
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: "run", Roster: roster.Digest(),
+	manifest := schema.PropagateManifest{Version: schema.ManifestVersion1, Session: "run", Roster: roster.Digest(),
 		Key: keys[0].ID, KeySession: "keys",
 		Periods: 1, Delta: []uint64{delta, delta}, ScoreBits: 32, WeightBits: 40, MaxAccounts: 1 << 20, MaxEdges: 1 << 20}
 	store := mem.NewStore()

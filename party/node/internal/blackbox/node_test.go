@@ -40,7 +40,7 @@ func newWorld(t testing.TB) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &world{roster, ids, schema.KeygenManifest{Version: schema.ManifestVersion, Session: "s",
+	return &world{roster, ids, schema.KeygenManifest{Version: schema.ManifestVersion1, Session: "s",
 		Roster: roster.Digest(), KeyBits: 256, Threshold: 1, Kappa: 80, Batch: 64, TrialTo: 4096}, mem.NewStore()}
 }
 
@@ -468,7 +468,7 @@ func TestProtocolMismatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := fmt.Sprintf("charlie runs protocol %d, this party runs %d: upgrade the older program first",
-		schema.Protocol8+1, schema.Protocol)
+		schema.Protocol8+1, schema.Protocol4)
 	_, err := node.Run(t.Context(), w.config(t, 0, nil))
 	if !errors.Is(err, schema.ErrDisagree) || !strings.Contains(err.Error(), want) || party.Culprit(err) != "" {
 		t.Errorf("alice: %v", err)

@@ -130,7 +130,7 @@ func (p *propagation) scoreRoundsFrom(round int) (rounds []int) {
 // A party restarted just before or after writing any head must skip the scores rounds that precede
 // its latest head. The session must still produce the same records and result.
 func TestRestartSkipsEarlierScores(t *testing.T) {
-	for _, version := range []uint8{schema.ManifestVersion, schema.ManifestVersion2} {
+	for _, version := range []uint8{schema.ManifestVersion1, schema.ManifestVersion2} {
 		p := newPropagation(t, version)
 		for round := range p.final + 2 {
 			for written := range 2 {

@@ -41,7 +41,7 @@ func newSession6(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.Pro
 	}
 	rules := ledgers[0].Rules
 	m := schema.PropagateManifest{Version: schema.ManifestVersion3, Session: "run", Roster: roster.Digest(), Periods: 1,
-		KeyBits: 512, Threshold: uint32(len(names)-1) / 2, MaxEdges: schema.MaxEdges, AlertShare: 100_000,
+		KeyBits: 512, Threshold: uint32(len(names)-1) / 2, MaxEdges: schema.MaxEdges1, AlertShare: 100_000,
 		OwnFunds: rules.OwnFunds, Outside: rules.Outside, LeaveOut: rules.LeaveOut, ScoreBits: 24, WeightBits: 28}
 	m.Delta = []uint64{fixed.Delta(0.5, 28), fixed.Delta(0.5, 28)}
 	if rules.Neighbourhood {

@@ -45,7 +45,7 @@ func (m *meter) start(b *testing.B, ledgers []*ledger.Ledger, names []string) {
 		b.Fatal(err)
 	}
 	manifest := schema.PropagateManifest{Version: m.version, Session: "run", Roster: roster.Digest(), Periods: 1,
-		KeyBits: uint32(m.form.Bits), Threshold: uint32(len(names)-1) / 2, MaxEdges: schema.MaxEdges,
+		KeyBits: uint32(m.form.Bits), Threshold: uint32(len(names)-1) / 2, MaxEdges: schema.MaxEdges1,
 		AlertShare: 20_000, Neighbourhood: true, ScoreBits: 44, WeightBits: 40}
 	m.log = partytest.NewLog(roster) // no replay: this benchmark measures running time
 	m.readers = nil

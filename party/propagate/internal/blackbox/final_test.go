@@ -45,7 +45,7 @@ type captured struct {
 // final scores to another bank. The N-th roots revealed by threshold decryption are useless without
 // c.
 func TestNobodyElseGetsFinalCiphertexts(t *testing.T) {
-	forVersionAnd4(t, schema.ManifestVersion, testNobodyElseGetsFinalCiphertexts)
+	forVersionAnd4(t, schema.ManifestVersion1, testNobodyElseGetsFinalCiphertexts)
 }
 
 func testNobodyElseGetsFinalCiphertexts(t *testing.T, version uint8) {

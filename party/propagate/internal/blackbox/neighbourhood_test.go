@@ -168,7 +168,7 @@ func (c *consortium) configsWith(ledgers []*ledger.Ledger, change func(*schema.P
 	deltas ...float64) []propagate.Config {
 	configs := c.configs(ledgers, 1, deltas...)
 	for i := range configs {
-		configs[i].Manifest.MaxAccounts, configs[i].Manifest.MaxEdges = 0, schema.MaxEdges
+		configs[i].Manifest.MaxAccounts, configs[i].Manifest.MaxEdges = 0, schema.MaxEdges1
 		change(&configs[i].Manifest)
 	}
 	return configs

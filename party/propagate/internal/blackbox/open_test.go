@@ -63,7 +63,7 @@ func doubled(key *paillier.Key, targetRound string, index int) alteration {
 // them and continue without them.
 func TestWrongPartialDecryption(t *testing.T) {
 	long.Gate(t)
-	forVersionAnd4(t, schema.ManifestVersion, testWrongPartialDecryption)
+	forVersionAnd4(t, schema.ManifestVersion1, testWrongPartialDecryption)
 }
 
 func testWrongPartialDecryption(t *testing.T, version uint8) {

@@ -202,7 +202,7 @@ func TestReport(t *testing.T) {
 }
 
 // TestPolicies checks that stricter manifests reject smallNetwork with the expected errors.
-func TestPolicies(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion, testPolicies) }
+func TestPolicies(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion1, testPolicies) }
 
 func testPolicies(t *testing.T, version uint8) {
 	round, exposed := "round 0 (agree)", "machine 0: round 0 (agree): alice"
@@ -270,7 +270,7 @@ func TestChangedInput(t *testing.T) {
 }
 
 // TestNoIDs checks that no account ID appears in a message or on the log.
-func TestNoIDs(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion, testNoIDs) }
+func TestNoIDs(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion1, testNoIDs) }
 
 func testNoIDs(t *testing.T, version uint8) {
 	c := consortiumFor(t, version, threeBanks(), 256)

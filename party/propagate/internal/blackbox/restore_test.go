@@ -115,7 +115,7 @@ func TestOpenWithoutBanks(t *testing.T) {
 			present := readers[missing:] // the banks at the start of the roster stop
 			run(t, present...)
 			if missing > most {
-				if present[0].Machine.Enough() {
+				if present[0].Machine.HasEnoughHeads() {
 					t.Errorf("%d of %d banks open without the rest", len(present), len(names))
 				}
 				continue

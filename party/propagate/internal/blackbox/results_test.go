@@ -40,7 +40,7 @@ func TestOneBankCannotBlockAllResults(t *testing.T) {
 	run(t, bob) // bob reads all messages and votes
 	restarted := partytest.NewReader(log, c.machine(t, 1, configs[1]))
 	run(t, restarted)
-	if !restarted.Machine.Hold() {
+	if !restarted.Machine.FinishAlone() {
 		t.Fatal("bob holds no result after his vote")
 	}
 	run(t, alice) // alice rejects her scores and aborts
@@ -48,7 +48,7 @@ func TestOneBankCannotBlockAllResults(t *testing.T) {
 	sendHead(t, log, charlie, number+1) // charlie votes and then stops
 	for _, bob := range []*partytest.Reader{bob, partytest.NewReader(log, c.machine(t, 1, configs[1]))} {
 		run(t, bob)
-		if _, done := bob.Machine.Round().(*propagate.Done); !done && !bob.Machine.Hold() {
+		if _, done := bob.Machine.Round().(*propagate.Done); !done && !bob.Machine.FinishAlone() {
 			t.Errorf("bob is in %s, waits for %v, and has lost the result that he held; left: %v",
 				bob.Machine.Name(), bob.Machine.Waiting(), bob.Machine.Left())
 		}
@@ -70,7 +70,7 @@ func TestOfflineBankGetsResultDespiteAbort(t *testing.T) {
 	}
 	bob.Close()
 	run(t, alice) // alice votes
-	if !alice.Machine.Hold() {
+	if !alice.Machine.FinishAlone() {
 		t.Fatal("alice holds no result")
 	}
 	abort, _ := charlie.Machine.Abort("", "bye")
@@ -80,7 +80,7 @@ func TestOfflineBankGetsResultDespiteAbort(t *testing.T) {
 	for _, i := range []int{1, 0} { // restart bob, then alice
 		r := partytest.NewReader(log, c.machine(t, i, configs[i]))
 		run(t, r)
-		if _, done := r.Machine.Round().(*propagate.Done); !done && !r.Machine.Hold() {
+		if _, done := r.Machine.Round().(*propagate.Done); !done && !r.Machine.FinishAlone() {
 			t.Errorf("%s is in %s, and waits for %v", names[i], r.Machine.Name(), r.Machine.Waiting())
 		}
 	}
@@ -114,7 +114,7 @@ func TestSlowBankAndSilentBank(t *testing.T) {
 	settle(t, alice, bob) // charlie is silent in stand-in.1, so they continue without him
 	run(t, alice, bob)
 	for _, r := range []*partytest.Reader{alice, bob} {
-		if _, done := r.Machine.Round().(*propagate.Done); !done && !r.Machine.Hold() {
+		if _, done := r.Machine.Round().(*propagate.Done); !done && !r.Machine.FinishAlone() {
 			t.Errorf("%s is in %s, and waits for %v; excluded: %v", r.Machine.Self(), r.Machine.Name(), r.Machine.Waiting(), r.Machine.Excluded())
 		}
 	}

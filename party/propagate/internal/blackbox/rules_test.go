@@ -92,7 +92,7 @@ func TestExclusionWithoutRuleIsBlamed(t *testing.T) {
 
 // TestMinSources checks that min_sources: 3 withholds scores that depend, directly or indirectly,
 // on just one or two foreign accounts, and that the other scores are correct.
-func TestMinSources(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion, testMinSources) }
+func TestMinSources(t *testing.T) { forVersionAnd4(t, schema.ManifestVersion1, testMinSources) }
 
 func testMinSources(t *testing.T, version uint8) {
 	var lines strings.Builder

@@ -109,7 +109,7 @@ func newConsortium(t tb, names []string, bits int) *consortium {
 	if err != nil {
 		t.Fatal(err)
 	}
-	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: "key", Roster: roster.Digest(),
+	manifest := schema.KeygenManifest{Version: schema.ManifestVersion1, Session: "key", Roster: roster.Digest(),
 		KeyBits: uint32(bits), Threshold: uint32((len(names) - 1) / 2), Kappa: 80, Batch: 64, TrialTo: 4096}
 	var machines []*party.Machine
 	for _, id := range ids {
@@ -177,7 +177,7 @@ func (c *consortium) keyOf(t *testing.T, configs []propagate.Config, member int)
 
 // configs returns the configurations of the parties for a session with these ledgers.
 func (c *consortium) configs(ledgers []*ledger.Ledger, periods int, deltas ...float64) []propagate.Config {
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: "run",
+	manifest := schema.PropagateManifest{Version: schema.ManifestVersion1, Session: "run",
 		Roster: c.roster.Digest(), Periods: uint32(periods),
 		ScoreBits: 32, WeightBits: 40, MaxAccounts: 1000, MaxEdges: 10000}
 	rules := ledgers[0].Rules

@@ -45,7 +45,7 @@ func largeCircleWith(t *testing.T, rules ledger.Rules, names []string) []*ledger
 // read the log later.
 func TestBanksStopInAnyRound(t *testing.T) {
 	long.Gate(t)
-	forVersionAnd4(t, schema.ManifestVersion, testBanksStopInAnyRound)
+	forVersionAnd4(t, schema.ManifestVersion1, testBanksStopInAnyRound)
 }
 
 func testBanksStopInAnyRound(t *testing.T, version uint8) {

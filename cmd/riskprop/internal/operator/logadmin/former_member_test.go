@@ -23,7 +23,7 @@ func TestLossAfterDeparture(t *testing.T) {
 	at := schema.Slot{Session: "s", Proto: schema.Propagate, To: schema.All, From: "alice", Part: schema.HeadPart}
 	head := schema.Head{Transcript: schema.InitialTranscript(at.Proto, at.Session, former),
 		Parts: []schema.Ref{schema.NewRef("bob", []byte("lost")), schema.NewRef("dora", []byte("lost"))}}
-	for head.Protocol = schema.Protocol; schema.Speaks(int(head.Protocol)); head.Protocol++ {
+	for head.Protocol = schema.Protocol4; schema.Speaks(int(head.Protocol)); head.Protocol++ {
 		heads := []bus.Record{{Subject: at.Subject(), Data: schema.SignHead(at, head, key)}}
 		u := ui.New(io.Discard, io.Discard, func(error) {})
 		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{present, former})

@@ -1,22 +1,22 @@
 package party
 
-// objections holds the facts about the current round that can make Hold refuse a result. Apply
-// records these facts even when it rejects a head.
+// objections holds the facts about the current round that can make FinishAlone refuse a result.
+// Apply records these facts even when it rejects a head.
 type objections struct {
 	decided bool // whether votes have already selected the messages to use
 	split   Set  // members dropped in this round because of ErrSplit
 }
 
-// Hold tries to finish the session locally, using the messages already read from a majority, and
-// reports whether that produced a result. It is a fallback for when the other members fail to
+// FinishAlone tries to finish the session locally, using the messages already read from a majority,
+// and reports whether that produced a result. It is a fallback for when the other members fail to
 // finish. The caller must first apply all available parts listed by [Machine.Prefetch], so that
 // every replay of the same log has the same outcome.
 //
-// Hold returns false if votes have already selected the messages to use. It also returns false if
+// It returns false if votes have already selected the messages to use. It also returns false if
 // there is credible evidence that the log has lost a record, because that record could change the
 // outcome. For example, the secret shares read in a propagation's "release" round can be consistent
 // although the full set is not.
-func (m *Machine) Hold() bool {
+func (m *Machine) FinishAlone() bool {
 	absent := m.incompleteSenders()
 	if !m.plan.Majority || m.objections.decided || !m.hasMajorityWithout(absent) || m.mayBeMissingRecords() {
 		return false
@@ -40,7 +40,7 @@ func (m *Machine) mayBeMissingRecords() bool {
 	if !m.hasMajorityWithout(witnesses) {
 		return true
 	}
-	voted := m.self >= 0 && m.heads.votes[m.self].count > 0 && !witnesses.Has(m.self)
+	voted := !m.isAuditor() && m.heads.votes[m.self].count > 0 && !witnesses.Has(m.self)
 	return witnesses != 0 && m.incompleteSenders() != 0 && !voted
 }
 

@@ -8,10 +8,10 @@ import (
 	"riskprop/schema"
 )
 
-// TestHoldWithoutARecord omits erin's head or part from the log and varies who votes her present or
-// absent. Hold must fail for alice or an auditor if they have credible evidence that the log lost
-// the record.
-func TestHoldWithoutARecord(t *testing.T) {
+// TestFinishAloneWithoutARecord omits erin's head or part from the log and varies who votes her
+// present or absent. FinishAlone must fail for alice or an auditor if they have credible evidence
+// that the log lost the record.
+func TestFinishAloneWithoutARecord(t *testing.T) {
 	for name, c := range map[string]struct {
 		head           bool // whether erin's head is on the log; her broadcast never is
 		with, without  []string
@@ -43,7 +43,7 @@ func TestHoldWithoutARecord(t *testing.T) {
 				w.putVote(t, voter)
 			}
 			for member, want := range map[int]bool{0: c.alice, -1: c.auditor} {
-				if got := w.holds(w.reader(t, member).Machine); got != want {
+				if got := w.finishesAlone(w.reader(t, member).Machine); got != want {
 					t.Errorf("member %d holds a result: %t", member, got)
 				}
 			}
@@ -51,10 +51,10 @@ func TestHoldWithoutARecord(t *testing.T) {
 	}
 }
 
-// TestHoldAfterTheVotes checks that Hold cannot override a vote. Erin is voted absent and two other
-// members sent invalid messages. Her late head would restore a majority but must be ignored,
-// whether the parts are read before or after the last vote.
-func TestHoldAfterTheVotes(t *testing.T) {
+// TestFinishAloneAfterTheVotes checks that FinishAlone cannot override a vote. Erin is voted absent
+// and two other members sent invalid messages. Her late head would restore a majority but must be
+// ignored, whether the parts are read before or after the last vote.
+func TestFinishAloneAfterTheVotes(t *testing.T) {
 	w := newBallot(t)
 	w.sendForged(t, 2, []byte("nonsense"), false)
 	w.sendForged(t, 3, []byte("nonsense"), false)
@@ -67,15 +67,15 @@ func TestHoldAfterTheVotes(t *testing.T) {
 		w.putVote(t, voter, "erin")
 	}
 	for _, r := range []*partytest.Reader{early, w.reader(t, -1)} {
-		if err := runErrors(r)[0]; party.VerdictOf(err) != party.VerdictBlame || r.Machine.Hold() {
+		if err := runErrors(r)[0]; party.VerdictOf(err) != party.VerdictBlame || r.Machine.FinishAlone() {
 			t.Error(verdict(r, err))
 		}
 	}
 }
 
-// TestHoldWithoutOwnHead checks that Hold gives erin a result if a majority sends its messages and
-// aborts before she has sent anything.
-func TestHoldWithoutOwnHead(t *testing.T) {
+// TestFinishAloneWithoutOwnHead checks that FinishAlone gives erin a result if a majority sends its
+// messages and aborts before she has sent anything.
+func TestFinishAloneWithoutOwnHead(t *testing.T) {
 	w := newBallot(t)
 	readers := w.readers(t, 0, 1, 2)
 	for _, r := range readers {
@@ -87,7 +87,7 @@ func TestHoldWithoutOwnHead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !w.holds(w.reader(t, 4).Machine) {
+	if !w.finishesAlone(w.reader(t, 4).Machine) {
 		t.Error("erin holds no result")
 	}
 }
@@ -101,8 +101,9 @@ func (w ballotWorld) putVote(t *testing.T, voter string, absent ...string) {
 	}
 }
 
-// holds applies the log's heads and available parts to m, and reports whether m.Hold succeeds.
-func (w ballotWorld) holds(m *party.Machine) bool {
+// finishesAlone applies the log's heads and available parts to m, and reports whether m.FinishAlone
+// succeeds.
+func (w ballotWorld) finishesAlone(m *party.Machine) bool {
 	apply := func(subject string) {
 		if event, err := w.log.Event(subject); err == nil {
 			_ = m.Apply(event)
@@ -114,5 +115,5 @@ func (w ballotWorld) holds(m *party.Machine) bool {
 	for _, slot := range m.Prefetch() {
 		apply(slot.Subject())
 	}
-	return m.Hold()
+	return m.FinishAlone()
 }
