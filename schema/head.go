@@ -135,7 +135,7 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	event := Event{Slot: slot, Raw: raw, Sender: sender}
 	if slot.Part != HeadPart {
 		if len(raw) == 0 || len(raw) > MaxRecord {
-			return Event{}, untrusted("part of %d bytes", len(raw))
+			return Event{}, untrusted("part must have 1 to %d bytes, got %d", MaxRecord, len(raw))
 		}
 		return event, nil
 	}
@@ -148,7 +148,7 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 		return Event{}, untrusted("no valid signature of %s", slot.From)
 	}
 	if signed.Protocol == 0 {
-		return Event{}, untrusted("protocol 0")
+		return Event{}, untrusted("head of %s has the invalid protocol version 0", slot.From)
 	}
 	head, err := decodeHead(signed)
 	if err == nil {
@@ -246,7 +246,7 @@ func decodeHead(signed envelope) (head Head, err error) {
 		head.Protocol = signed.Protocol
 	}
 	if err == nil && (head.Kind > Noted || !bytes.Equal(encodeHead(head), signed.Payload)) {
-		err = untrusted("head of the unknown kind %d", head.Kind)
+		err = untrusted("head of kind %d: unknown kind, or fields that the kind does not allow", head.Kind)
 	}
 	return head, err
 }
@@ -273,23 +273,23 @@ func signedText(protocol uint8, subject string, payload []byte) []byte {
 func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 	switch page := h.Kind == Page; {
 	case page != (slot.Page > 0):
-		return fmt.Errorf("a page and a head have different slots")
+		return fmt.Errorf("kind %d does not match page number %d: only pages have a number", h.Kind, slot.Page)
 	case page && (h.Abort != nil || h.Software != ""):
-		return fmt.Errorf("a page that does not only list parts")
+		return fmt.Errorf("page %d has an abort or a program version, but may only list parts", slot.Page)
 	case len(h.Parts) == 0 && (page || h.First > 0 || h.Before != [32]byte{}):
-		return fmt.Errorf("a list that goes on without parts")
+		return fmt.Errorf("page or continued head lists no parts (page %d, first part %d)", slot.Page, h.First)
 	case int64(h.First)+int64(len(h.Parts)) > MaxPart+1:
-		return fmt.Errorf("%d parts from number %d on, %d is the highest", len(h.Parts), h.First, MaxPart)
+		return fmt.Errorf("%d parts starting at %d exceed the highest part number, %d", len(h.Parts), h.First, MaxPart)
 	}
 	for i, ref := range h.Parts {
 		if _, isMember := roster.Index(ref.To); !isMember && ref.To != All && !roster.allowFormer {
 			return fmt.Errorf("part for %.40q, which is not a member", ref.To)
 		}
 		if ref.Size == 0 || ref.Size > MaxRecord {
-			return fmt.Errorf("part of %d bytes", ref.Size)
+			return fmt.Errorf("part for %.40q must have 1 to %d bytes, got %d", ref.To, MaxRecord, ref.Size)
 		}
 		if i > 0 && strings.Compare(h.Parts[i-1].To, ref.To) > 0 {
-			return fmt.Errorf("parts are not sorted by recipient")
+			return fmt.Errorf("parts are not sorted by recipient: %.40q precedes %.40q", h.Parts[i-1].To, ref.To)
 		}
 	}
 	last := -1
@@ -301,7 +301,7 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 		last = member
 	}
 	if len(h.Software) > maxSoftware || h.Software != Printable(h.Software) {
-		return fmt.Errorf("the version of its program is too long, or not printable")
+		return fmt.Errorf("program version %.40q must be at most %d bytes of printable text", h.Software, maxSoftware)
 	}
 	if err := h.validateTyped(slot); err != nil || h.Abort == nil {
 		return err
@@ -309,8 +309,11 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 	if _, isMember := roster.Index(h.Abort.Culprit); !isMember && h.Abort.Culprit != "" {
 		return fmt.Errorf("abort blames %.40q, which is not a member", h.Abort.Culprit)
 	}
-	if len(h.Parts) > 0 || h.Abort.Reason != Printable(h.Abort.Reason) {
-		return fmt.Errorf("abort with parts or an invalid reason")
+	if len(h.Parts) > 0 {
+		return fmt.Errorf("abort must list no parts, got %d", len(h.Parts))
+	}
+	if h.Abort.Reason != Printable(h.Abort.Reason) {
+		return fmt.Errorf("abort reason %.40q must be at most %d bytes of printable text", h.Abort.Reason, maxReason)
 	}
 	return nil
 }

@@ -250,7 +250,8 @@ func (m PropagateManifest) Validate() error {
 	case m.LimitUnmatched && !m.extended():
 		return errors.New("max_unmatched needs version: 5")
 	case m.MaxUnmatched > ShareUnit || (!m.LimitUnmatched && m.MaxUnmatched != 0):
-		return errors.New("max_unmatched must be between 0 and 1, and 0 if there is no limit")
+		return fmt.Errorf("max_unmatched must be between 0 and 1, and 0 if there is no limit, got %s",
+			shareText(m.MaxUnmatched))
 	}
 	switch {
 	case len(m.Covers) > maxKind || m.Covers != Printable(m.Covers):
@@ -266,7 +267,7 @@ func (m PropagateManifest) Validate() error {
 	}
 	for i, d := range m.Delta {
 		if d >= 1<<m.WeightBits {
-			return fmt.Errorf("delta of iteration %d must be below 1", i)
+			return fmt.Errorf("delta of iteration %d must be below 1, got %s", i, fraction(d, m.WeightBits))
 		}
 	}
 	if err := ValidateSession(m.Session); err != nil {

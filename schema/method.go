@@ -76,15 +76,15 @@ func (m PropagateManifest) validateMethod() error {
 	case m.AlertShare > 0 && !m.OwnKey():
 		return errors.New("alert_share needs version: 5")
 	case m.AlertShare > ShareUnit:
-		return errors.New("alert_share must be between 0 and 1, such as 0.02")
+		return fmt.Errorf("alert_share must be between 0 and 1, got %s", shareText(m.AlertShare))
 	case m.AlertShare > 0 && (m.Noise > 0 || m.OpenShare > 0):
 		return errors.New("alert_share cannot be combined with noise or open_share")
 	case m.AlertShare > 0 && min(m.ScoreBits, m.WeightBits) < minAlertBits:
 		return fmt.Errorf("alert_share needs score_bits and weight_bits of at least %d", minAlertBits)
 	case m.Noise > ShareUnit:
-		return errors.New("noise must be a standard deviation between 0 and 1, such as 0.05")
+		return fmt.Errorf("noise must be a standard deviation between 0 and 1, got %s", shareText(m.Noise))
 	case m.OpenShare >= ShareUnit:
-		return errors.New("open_share must be below 1, or 0 to release all scores")
+		return fmt.Errorf("open_share must be below 1, or 0 to release all scores, got %s", shareText(m.OpenShare))
 	case !m.Neighbourhood && m.OpenShare > 0:
 		return errors.New("open_share needs the neighbourhood method: flow's best alerts often rank low alone")
 	case !m.Neighbourhood:

@@ -1,7 +1,7 @@
 package schema
 
 import (
-	"errors"
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -61,13 +61,19 @@ func isMonth(text string) bool {
 func (e MonthEvent) validate(slot Slot) error {
 	states := []MonthState{MonthChecked, MonthReady, MonthStarting, MonthPaused, MonthExport, MonthAlarm,
 		MonthFailed, MonthStopped, MonthSent, MonthDone, MonthSpent, MonthAbsent, MonthAlive}
-	validSlot := slot.Proto == Keygen && slot.Round <= 0
-	validEdition := e.Edition >= 1 && e.Edition <= maxEdition
-	validTime := e.Time >= 1 && e.Time <= MaxDeadline
-	validAbsent := e.Absent.Within(MaxMembers) && (e.Absent == 0 || e.State == MonthStarting)
-	if !validSlot || !isMonth(e.Month) || !slices.Contains(states, e.State) ||
-		!validEdition || !validTime || !validAbsent {
-		return errors.New("an invalid event of a month")
+	switch {
+	case slot.Proto != Keygen || slot.Round > 0:
+		return fmt.Errorf("month event must be in round 0 of %s, got round %d of %s", Keygen, slot.Round, slot.Proto)
+	case !isMonth(e.Month):
+		return fmt.Errorf("invalid month %.40q: expected YYYY-MM", e.Month)
+	case !slices.Contains(states, e.State):
+		return fmt.Errorf("unknown month state %.40q", e.State)
+	case e.Edition < 1 || e.Edition > maxEdition:
+		return fmt.Errorf("edition must be between 1 and %d, got %d", maxEdition, e.Edition)
+	case e.Time < 1 || e.Time > MaxDeadline:
+		return fmt.Errorf("time must be between 1 and %d, got %d", int64(MaxDeadline), e.Time)
+	case !e.Absent.Within(MaxMembers) || (e.Absent != 0 && e.State != MonthStarting):
+		return fmt.Errorf("invalid set of absent members %#b in the state %s", e.Absent, e.State)
 	}
 	return ValidateSession(e.Session)
 }

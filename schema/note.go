@@ -1,7 +1,7 @@
 package schema
 
 import (
-	"errors"
+	"fmt"
 	"slices"
 )
 
@@ -49,19 +49,21 @@ func (h *Head) validateTyped(slot Slot) error {
 	codes := []string{"", AbortDeadline, "blame", "refused", "split", "disagree", "missing", "unfit", "failed"}
 	switch {
 	case h.Abort != nil && !slices.Contains(codes, h.Abort.Code):
-		return errors.New("abort with an unknown code")
+		return fmt.Errorf("unknown abort code %.40q", h.Abort.Code)
 	case h.Month != nil:
 		return h.Month.validate(slot)
 	case (h.Kind == Noted) != (h.Note != nil):
-		return errors.New("a note of the wrong kind")
+		return fmt.Errorf("head of kind %d must have a note if and only if its kind is %d", h.Kind, Noted)
 	case h.Note == nil:
 		return nil
-	}
-	known, _ := noteWords(h.Note.Topic)
-	text := h.Note.Text()
-	if known == "" || text != Printable(text) || slot.Proto != Keygen || slot.Round > 0 ||
-		h.Abort != nil || len(h.Parts) > 0 {
-		return errors.New("an invalid note")
+	case !slices.Contains([]string{NoteReady, NoteProbe, NoteRetire}, h.Note.Topic):
+		return fmt.Errorf("unknown note topic %.40q", h.Note.Topic)
+	case h.Note.Text() != Printable(h.Note.Text()):
+		return fmt.Errorf("note on %.40q with digest %.40q is too long or not printable", h.Note.Name, h.Note.Digest)
+	case slot.Proto != Keygen || slot.Round > 0:
+		return fmt.Errorf("note must be in round 0 of %s, got round %d of %s", Keygen, slot.Round, slot.Proto)
+	case h.Abort != nil || len(h.Parts) > 0:
+		return fmt.Errorf("note must have no abort or parts (abort: %t, parts: %d)", h.Abort != nil, len(h.Parts))
 	}
 	return nil
 }

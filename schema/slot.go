@@ -78,7 +78,7 @@ const FirstHeads = "risk.*.*.0." + All + ".*.head"
 // for valid slots. Its errors wrap [ErrUntrusted].
 func ParseSubject(subject string) (Slot, error) {
 	if len(subject) > 256 {
-		return Slot{}, untrusted("subject of %d characters", len(subject))
+		return Slot{}, untrusted("subject must have at most 256 bytes, got %d", len(subject))
 	}
 	tokens := strings.Split(subject, ".")
 	if len(tokens) != 7 || tokens[0] != "risk" {
@@ -88,15 +88,15 @@ func ParseSubject(subject string) (Slot, error) {
 	round, page, paged := strings.Cut(tokens[3], "-")
 	var ok bool
 	if slot.Round, ok = parseNumber(round, MaxRound); !ok {
-		return Slot{}, untrusted("subject %q: bad round", subject)
+		return Slot{}, untrusted("subject %q: round must be between 0 and %d", subject, MaxRound)
 	}
 	if slot.Page, ok = parseNumber(page, MaxPage); paged && (!ok || slot.Page == 0) {
-		return Slot{}, untrusted("subject %q: bad page", subject)
+		return Slot{}, untrusted("subject %q: page must be between 1 and %d", subject, MaxPage)
 	}
 	if tokens[6] != "head" {
 		part, ok := parseNumber(tokens[6], MaxPart)
 		if !ok {
-			return Slot{}, untrusted("subject %q: bad part", subject)
+			return Slot{}, untrusted("subject %q: part must be head, or between 0 and %d", subject, MaxPart)
 		}
 		slot.Part = Part(part)
 	}
@@ -126,7 +126,7 @@ func (s Slot) Validate() error {
 	case s.Part < HeadPart || s.Part > MaxPart:
 		return fmt.Errorf("part %d is not between 0 and %d", s.Part, MaxPart)
 	case s.Part == HeadPart && s.To != All:
-		return fmt.Errorf("a head is always addressed to %s", All)
+		return fmt.Errorf("a head must be addressed to %s, got %q", All, s.To)
 	}
 	return nil
 }
