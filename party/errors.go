@@ -139,6 +139,11 @@ func errTooFew(reasons []error) error {
 	return err
 }
 
+// errElementCount returns the error for a message whose number of elements is outside the plan.
+func errElementCount(message Message, count int64) error {
+	return fmt.Errorf("its message has %d elements, expected %d to %d", count, message.Min, message.Max)
+}
+
 // blameHead attributes err to the sender of the head in event. The private argument indicates that
 // other members may be unable to see the violation.
 func (m *Machine) blameHead(event schema.Event, private bool, err error) error {
@@ -185,9 +190,9 @@ func (m *Machine) errOtherTranscript(event schema.Event) error {
 // its sender did not wait, or the log is hiding a record from this party. The two cases are
 // indistinguishable, so nobody is blamed.
 func (m *Machine) errOutOfOrder(event schema.Event, what string) error {
-	err := fmt.Errorf("in round %d a head of %s is there, while here %s: "+
-		"it is too early, or the log hides a record from this party",
-		event.Slot.Round, event.Slot.From, what)
+	err := fmt.Errorf("a head of %s for round %d arrived while %s: "+
+		"it was sent too early, or the log hides a record from this party",
+		event.Slot.From, event.Slot.Round, what)
 	if event.Sender == m.self {
 		return fmt.Errorf("%w: %w", ErrInput, err)
 	}

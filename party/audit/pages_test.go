@@ -41,7 +41,7 @@ func TestMissingPages(t *testing.T) {
 	all := records(t, path)
 	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.keys-2026.keygen.0-1.all.alice.head" })
 	checkRefuted(t, request{File: []string{copyWithRecords(t, path, "changed.rplog", slices.Delete(all, i, i+1))}},
-		"in round 0 a head of alice is there, while here the page before it is missing")
+		"a head of alice for round 0 arrived while the page before it is missing")
 }
 
 // A replayed party writes the same pages as in the original session.

@@ -276,7 +276,7 @@ func TestVotesForChangingSets(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w.check(t, "changing votes", "it votes against 1 members, and has voted against 1 before", readers...)
+	w.check(t, "changing votes", "its vote omits 1 members, expected fewer than its previous 1", readers...)
 }
 
 // TestHeldResult stops everyone but alice after they send their heads. Alice cannot complete the

@@ -139,9 +139,9 @@ func cheatsOfAgree(b *banks) []cheat {
 			tags(func(data []byte) []byte { return slices.Concat(data[:16], make([]byte, 16), data[32:]) }),
 			only("it leaves out a transaction, and no rule of the session does")},
 		{"agree: too many tags",
-			tags(func(data []byte) []byte { return slices.Concat(data, data) }), only("6 elements, 0 to 5 are due")},
+			tags(func(data []byte) []byte { return slices.Concat(data, data) }), only("6 elements, expected 0 to 5")},
 		{"agree: no announcement at all",
-			by("bob", altering("agree", party.Everybody, omitMessage)), named("0 parts for all, 1 to 1 are due")},
+			by("bob", altering("agree", party.Everybody, omitMessage)), named("0 parts for all, expected 1 to 1")},
 	}
 }
 
@@ -170,7 +170,7 @@ func malformedElements(b *banks) []cheat {
 		add("0", setFirst(round.width, new(big.Int)), notUnit)
 		add("the modulus", setFirst(round.width, round.modulus), tooLarge)
 		add("all ones", fill(0xff), tooLarge)
-		due := fmt.Sprintf("%d to %d are due", round.count, round.count)
+		due := fmt.Sprintf("expected %d to %d", round.count, round.count)
 		add("one long", longer(round.width), fmt.Sprintf("%d elements, %s", round.count+1, due))
 		if round.count > 1 {
 			add("one short", shorter(round.width), fmt.Sprintf("%d elements, %s", round.count-1, due))
@@ -214,7 +214,7 @@ func cheatsOnOpening(b *banks) []cheat {
 			changed[len(changed)-1] ^= 1
 			return changed
 		}, "there is something behind its proof"),
-		row("one short", shorter(32), "elements, 6 to 6 are due"),
-		row("nothing", omitMessage, "0 parts for all, 1 to 1 are due"),
+		row("one short", shorter(32), "elements, expected 6 to 6"),
+		row("nothing", omitMessage, "0 parts for all, expected 1 to 1"),
 	}
 }

@@ -215,7 +215,7 @@ func wrongBodies() []recordCheat {
 		add("first element 2^32-1", func(b *schema.PartBody) { b.First = 1<<32 - 1 },
 			"part starts at element 4294967295 instead of 0")
 		add("two elements", func(b *schema.PartBody) { b.Data = append(b.Data, 5, 6, 7, 8) },
-			"2 elements, 1 to 1 are due")
+			"2 elements, expected 1 to 1")
 	}
 	return rows
 }
@@ -242,19 +242,19 @@ func wrongHeads() []recordCheat {
 		}
 	}
 	return []recordCheat{
-		{"no part for all", without(schema.All), nil, named("0 parts for all, 1 to 1 are due")},
+		{"no part for all", without(schema.All), nil, named("0 parts for all, expected 1 to 1")},
 		{"no part for bob himself", without("bob"), nil,
-			named("0 parts for bob, 1 to 1 are due")},
-		{"two parts for all", twice(schema.All), nil, named("2 parts for all, 1 to 1 are due")},
+			named("0 parts for bob, expected 1 to 1")},
+		{"two parts for all", twice(schema.All), nil, named("2 parts for all, expected 1 to 1")},
 		{"two parts for bob himself", twice("bob"), nil,
-			named("2 parts for bob, 1 to 1 are due")},
+			named("2 parts for bob, expected 1 to 1")},
 		{"a head for a later round", func(s *outgoing) { s.slot.Round = 1 }, nil,
-			outcome{want: "in round 1 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
+			outcome{want: "a head of bob for round 1 arrived while round 0 is not complete", is: party.ErrSplit}},
 		{"a head for a much later round",
 			func(s *outgoing) { s.slot.Round = schema.MaxRound }, nil,
-			outcome{want: "in round 999999 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
+			outcome{want: "a head of bob for round 999999 arrived while round 0 is not complete", is: party.ErrSplit}},
 		{"an abort in a round that is not near", abort(2, "alice"), nil,
-			outcome{want: "in round 2 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
+			outcome{want: "a head of bob for round 2 arrived while round 0 is not complete", is: party.ErrSplit}},
 		{"another roster", func(s *outgoing) { s.head.Transcript[0] ^= 1 }, nil,
 			outcome{want: "bob has another roster", is: schema.ErrDisagree}},
 	}
@@ -265,7 +265,7 @@ func wrongHeads() []recordCheat {
 // charlie.
 func wrongPages() []recordCheat {
 	named := func(want string) outcome { return outcome{culprit: "bob", want: want} }
-	gap := outcome{want: "in round 0 a head of bob is there, while here the page before it is missing", is: party.ErrSplit}
+	gap := outcome{want: "a head of bob for round 0 arrived while the page before it is missing", is: party.ErrSplit}
 	return []recordCheat{
 		{"page 2 first", nil, func(s *outgoing) { s.page(2, 1, nil) }, gap},
 		{"page 3 after page 1", nil, func(s *outgoing) { s.page(1, 1, nil); s.page(3, 1, nil) }, gap},
@@ -283,7 +283,7 @@ func wrongPages() []recordCheat {
 		{"a head that follows no page", nil, func(s *outgoing) { s.page(1, 1, nil); s.head.Before = [32]byte{} }, gap},
 		{"a head that follows a page, where none is", nil, func(s *outgoing) { s.head.Before[0] = 1 }, gap},
 		{"a page for a later round", nil, func(s *outgoing) { s.slot.Round = 1; s.page(1, 1, nil) },
-			outcome{want: "in round 1 a head of bob is there, while here round 0 is not complete", is: party.ErrSplit}},
+			outcome{want: "a head of bob for round 1 arrived while round 0 is not complete", is: party.ErrSplit}},
 		{"a page after another transcript", nil,
 			func(s *outgoing) { s.page(1, 1, func(page *schema.Head) { page.Transcript[0] ^= 1 }) },
 			outcome{want: "bob has another roster", is: schema.ErrDisagree}},
@@ -297,15 +297,15 @@ func wrongPages() []recordCheat {
 			func(s *outgoing) { s.page(1, 2, func(page *schema.Head) { page.Parts = s.head.Parts[2:] }) }, named("its list begins with part 0 for bob")},
 		{"a page with two parts for all", nil, func(s *outgoing) {
 			s.page(1, 2, func(page *schema.Head) { page.Parts = append(page.Parts[:2:2], page.Parts[1]) })
-		}, named("2 parts for all, 1 to 1 are due")},
+		}, named("2 parts for all, expected 1 to 1")},
 		{"a part for all on each of two pages", nil, func(s *outgoing) {
 			s.page(1, 2, nil)
 			s.page(2, 0, func(page *schema.Head) { page.First, page.Parts = 1, []schema.Ref{{To: schema.All, Size: 1}} })
-		}, named("2 parts for all, 1 to 1 are due")},
+		}, named("2 parts for all, expected 1 to 1")},
 		{"pages and a head without the part for all", nil, func(s *outgoing) {
 			s.page(1, 1, nil)
 			s.head.Parts = s.head.Parts[1:]
-		}, named("0 parts for all, 1 to 1 are due")},
+		}, named("0 parts for all, expected 1 to 1")},
 	}
 }
 
@@ -329,7 +329,7 @@ func TestPrivatePartCount(t *testing.T) {
 				continue // bob is the sender, so his error is not checked
 			}
 			if !errors.As(err, &blame) || blame.Party != "bob" || blame.Private != (member == 0) ||
-				!strings.Contains(err.Error(), "parts for alice, 1 to 1 are due") {
+				!strings.Contains(err.Error(), "parts for alice, expected 1 to 1") {
 				t.Errorf("member %d: %v", member, err)
 			}
 		}
@@ -351,7 +351,7 @@ func TestUnplannedRecipient(t *testing.T) {
 		}
 		var blame *party.Blame
 		if err := m.Apply(event); !errors.As(err, &blame) || blame.Party != "bob" || blame.Private ||
-			!strings.Contains(err.Error(), "1 parts for recipients that are not due any") {
+			!strings.Contains(err.Error(), "1 parts for unexpected recipients") {
 			t.Errorf("member %d: %v", member, err)
 		}
 	}

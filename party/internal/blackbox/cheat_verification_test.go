@@ -72,13 +72,13 @@ func (m verificationMessage) row(what string, change func([]byte) []byte, want s
 
 // miscounted returns the cases in which the message has a wrong number of elements.
 func (m verificationMessage) miscounted() []cheat {
-	counted := func(count int) string { return fmt.Sprintf("%d elements, %d to %[2]d are due", count, m.count) }
+	counted := func(count int) string { return fmt.Sprintf("%d elements, expected %d to %[2]d", count, m.count) }
 	rows := []cheat{m.row("one long", longer(m.width), counted(m.count+1))}
 	if m.count > 1 {
 		rows = append(rows, m.row("one short", shorter(m.width), counted(m.count-1)))
 	}
 	if m.to == party.Everybody {
-		rows = append(rows, m.row("nothing", omitMessage, "0 parts for all, 1 to 1 are due"))
+		rows = append(rows, m.row("nothing", omitMessage, "0 parts for all, expected 1 to 1"))
 	}
 	return rows
 }

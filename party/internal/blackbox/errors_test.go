@@ -59,9 +59,9 @@ func TestRefusedHeads(t *testing.T) {
 		"other transcript": {0, func(w *world) schema.Head { return schema.Head{Parts: w.parts(t, "bob")} },
 			"bob has another roster", schema.ErrDisagree},
 		"early": {1, func(w *world) schema.Head { return schema.Head{Transcript: w.transcript()} },
-			"while here round 0 is not complete", party.ErrSplit},
+			"arrived while round 0 is not complete", party.ErrSplit},
 		"missing parts": {0, func(w *world) schema.Head { return schema.Head{Transcript: w.transcript()} },
-			"0 parts for all, 1 to 1 are due", nil},
+			"0 parts for all, expected 1 to 1", nil},
 		"too many parts": {0, func(w *world) schema.Head {
 			parts := w.parts(t, "bob")
 			return schema.Head{Transcript: w.transcript(), Parts: append(parts[:len(parts):len(parts)], ref)}

@@ -213,6 +213,10 @@ func TestReplayOfPages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, err = party.NewReplay(w.session(), 0, party.SessionKeys{}, first)
+	if err == nil || !strings.Contains(err.Error(), "for 0 members, expected 3") {
+		t.Errorf("a replay without keys: %v", err)
+	}
 	replay.PerPage = 1
 	log, heads := echoReference(t, 1).Log, 0
 	for effect, err := range replay.Ready() {

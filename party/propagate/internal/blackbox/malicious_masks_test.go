@@ -250,7 +250,7 @@ func checkCopierBlamed(t *testing.T, errs []error, round int, copiers ...string)
 	for i, err := range errs {
 		blame, ok := errors.AsType[*party.Blame](err)
 		if !ok || !slices.Contains(copiers, blame.Party) || blame.Slot.Round != round || blame.Private ||
-			!strings.Contains(blame.Err.Error(), "another subject") {
+			!strings.Contains(blame.Err.Error(), "part 0 was made for another subject") {
 			t.Errorf("honest reader %d: %v, want one of %v blamed for a mark in round %d", i, err, copiers, round)
 		}
 	}
