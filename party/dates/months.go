@@ -14,7 +14,8 @@ func IsMonth(text string) bool {
 	return err == nil
 }
 
-// MonthsIn returns every YYYY-MM in text, such as a session ID, from left to right.
+// MonthsIn returns every YYYY-MM in text, such as a session ID, from left to right. Digits may
+// surround a month, since a template can put any text beside MONTH.
 func MonthsIn(text string) (months []string) {
 	for ; len(text) >= len(MonthLayout); text = text[1:] {
 		if month := text[:len(MonthLayout)]; month[4] == '-' && IsMonth(month) {

@@ -18,7 +18,7 @@ type Catalogue struct {
 	Log        bus.Log
 	Rosters    []*schema.Roster   // rosters whose signatures [Entry.Verified] accepts
 	Invitation *config.Invitation // used by [Catalogue.Month]; may be nil
-	Only       schema.Slot        // its Session, Proto and From, where set, limit which heads are read
+	Only       schema.Slot        // a valid Session, Proto or From limits which heads are read
 }
 
 // An Entry is a head of round 0. Its Slot and Time come from the servers, and are not verified.
@@ -61,7 +61,7 @@ func (e Entry) Claimed() schema.Head {
 }
 
 // Month returns the month of the session that e starts, or "" if it has none. The manifest that e's
-// sender has signed decides. Without a valid manifest, the session's ID does.
+// sender has signed decides. Without a valid manifest, or on error, the session's ID does.
 func (c Catalogue) Month(ctx context.Context, e Entry) (string, error) {
 	for _, roster := range c.Rosters {
 		named := party.Session{Proto: e.Slot.Proto, ID: e.Slot.Session, Roster: roster.WithFormer()}
@@ -70,7 +70,7 @@ func (c Catalogue) Month(ctx context.Context, e Entry) (string, error) {
 		case err == nil:
 			return store.SessionMonth(signed.Propagate), nil
 		case !errors.Is(err, bus.ErrNone) && !errors.Is(err, party.ErrMissing) && !errors.Is(err, schema.ErrUntrusted):
-			return "", err
+			return c.Invitation.MonthOf(e.Slot.Session), err
 		}
 	}
 	return c.Invitation.MonthOf(e.Slot.Session), nil
@@ -81,14 +81,15 @@ type Consents map[string]Consent
 
 // Consent says what a member has done on a log since it last consented to its deletion.
 type Consent struct {
-	Stands  bool            // it has started no session; a deletion needs this of every member
+	Stands  bool            // it has started no session, so the consent covers all its data
 	Resumed map[string]bool // months for which it has announced an event, and so has not forgotten
 }
 
 // Add records e, which is the next entry of the named log.
 func (c Consents) Add(log string, e Entry) {
 	consent, given := c[e.Slot.From]
-	if !given && e.Claimed().Month != nil { // most entries are events, and need no verification here
+	// Verify only what can matter. Protocols 4 and 5 write a note as an abort.
+	if claimed := e.Claimed(); !given && claimed.Abort == nil && (claimed.Note == nil || claimed.Note.Name != log) {
 		return
 	}
 	switch head, _ := e.Verified(); {

@@ -1,11 +1,14 @@
 package session_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party/client"
 	_ "riskprop/party/partytest/hermetic"
@@ -138,6 +141,31 @@ func TestOnlyLimitsTheEntries(t *testing.T) {
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("%+v: got %q, want %q", only, got, want)
+		}
+	}
+}
+
+// failingReads is a log whose heads can be listed, but not fetched.
+type failingReads struct{ bus.Log }
+
+var errRead = errors.New("the servers do not respond")
+
+func (failingReads) Get(context.Context, string) ([]byte, error) { return nil, errRead }
+
+func TestMonthAfterAFailedRead(t *testing.T) {
+	s := testbed.NewSessions(t)
+	s.BeginAttempt(s.Terms(s.Invite(""), "2026-02"), 1)
+	s.Play(testbed.Everybody(1))
+	log := s.Store().Open(nil)
+	c := session.Catalogue{Log: log, Rosters: s.Consortium.Rosters()}
+	start := entriesOf(t, c)[0]
+	for _, test := range []struct {
+		log bus.Log
+		err error
+	}{{failingReads{log}, errRead}, {log, nil}} {
+		c.Log = test.log
+		if month, err := c.Month(t.Context(), start); month != "2026-02" || !errors.Is(err, test.err) {
+			t.Errorf("got %q, %v, want 2026-02, %v", month, err, test.err)
 		}
 	}
 }

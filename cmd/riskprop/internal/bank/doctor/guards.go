@@ -92,11 +92,12 @@ func (s *guardCheck) add(ctx context.Context, own session.Catalogue, entry sessi
 	if _, err := os.Stat(s.party.Store().Watermark(at.Proto, at.Session).Path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	month := ""
 	if at.Proto == schema.Propagate {
-		if month, err := own.Month(ctx, entry); err != nil || s.forgotten.Has(month) {
-			return err
-		}
+		month, _ = own.Month(ctx, entry) // a failed read must not hide the warnings
 	}
-	s.unmarked = append(s.unmarked, at.Session)
-	return nil
+	if !s.forgotten.Has(month) {
+		s.unmarked = append(s.unmarked, at.Session)
+	}
+	return ctx.Err()
 }

@@ -149,7 +149,7 @@ func (f *forgetter) saveIfReleased(ctx context.Context, log config.Log, stored j
 		return nil
 	}
 	if len(outcome.Left) == len(members) {
-		return fmt.Errorf("no bank has consented to its deletion, since none of its banks is a member now: "+
+		return fmt.Errorf("no consent to its deletion stands, and none of its banks is a member now: "+
 			"have the current members and then the operator run riskprop log retire %s", log.Name)
 	}
 	return f.saveHeads(ctx, live, outcome)

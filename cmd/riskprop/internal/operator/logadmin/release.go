@@ -137,7 +137,10 @@ func (s *commandState) readFirstHeads(ctx context.Context, log bus.Log, name str
 	catalogue := session.Catalogue{Log: log, Rosters: s.rosters(), Invitation: s.party.Invitation}
 	err = catalogue.Each(ctx, func(e session.Entry) error {
 		found.consents.Add(name, e)
-		if head, _ := e.Verified(); len(head.Parts) == 0 || !slices.Contains(banks, e.Slot.From) {
+		if len(e.Claimed().Parts) == 0 || !slices.Contains(banks, e.Slot.From) {
+			return nil
+		}
+		if head, _ := e.Verified(); len(head.Parts) == 0 {
 			return nil
 		}
 		found.hasKey = found.hasKey || e.Slot.Proto == schema.Keygen
