@@ -11,8 +11,8 @@
 //
 // # The reducer
 //
-//   - This package is the reducer, and [riskprop/schema] defines the records that it reads and
-//     writes, with their subjects and signatures.
+//   - [Machine] is the reducer: it folds the log's records into a party's state. [riskprop/schema]
+//     defines these records, with their subjects and signatures.
 //   - [riskprop/party/node] connects a machine to a log.
 //
 // # The rounds
@@ -123,9 +123,9 @@
 // excluded member, but the member may rejoin.
 //
 // In these rounds no single member can end the session. A member that aborts or violates the
-// protocol is said to have left: the others record the reason ([Machine.Left]) and continue without
-// it. If no majority agrees, a party may still compute a result from the messages it has read
-// ([Machine.FinishAlone]).
+// protocol is said to have left: the others record the reason ([Machine.LeaveReasons]) and continue
+// without it. If no majority agrees, a party may still compute a result from the messages it has
+// read ([Machine.FinishAlone]).
 //
 // # Restart
 //

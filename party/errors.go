@@ -139,11 +139,6 @@ func errTooFew(reasons []error) error {
 	return err
 }
 
-// errElementCount returns the error for a message whose number of elements is outside the plan.
-func errElementCount(message Message, count int64) error {
-	return fmt.Errorf("its message has %d elements, expected %d to %d", count, message.Min, message.Max)
-}
-
 // blameHead attributes err to the sender of the head in event. The private argument indicates that
 // other members may be unable to see the violation.
 func (m *Machine) blameHead(event schema.Event, private bool, err error) error {

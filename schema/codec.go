@@ -57,7 +57,7 @@ func (e *compareWriter) WriteByte(b byte) error {
 func Decode[B Body](raw []byte, limit int) (B, error) {
 	var body, none B
 	if len(raw) > limit {
-		return none, untrusted("%d bytes, at most %d allowed", len(raw), limit)
+		return none, untrusted("record must have at most %d bytes, got %d", limit, len(raw))
 	}
 	if err := checkShape(raw); err != nil {
 		return none, err

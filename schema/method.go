@@ -80,7 +80,8 @@ func (m PropagateManifest) validateMethod() error {
 	case m.AlertShare > 0 && (m.Noise > 0 || m.OpenShare > 0):
 		return errors.New("alert_share cannot be combined with noise or open_share")
 	case m.AlertShare > 0 && min(m.ScoreBits, m.WeightBits) < minAlertBits:
-		return fmt.Errorf("alert_share needs score_bits and weight_bits of at least %d", minAlertBits)
+		return fmt.Errorf("alert_share needs score_bits and weight_bits of at least %d, got %d and %d",
+			minAlertBits, m.ScoreBits, m.WeightBits)
 	case m.Noise > ShareUnit:
 		return fmt.Errorf("noise must be a standard deviation between 0 and 1, got %s", shareText(m.Noise))
 	case m.OpenShare >= ShareUnit:

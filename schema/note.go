@@ -53,7 +53,8 @@ func (h *Head) validateTyped(slot Slot) error {
 	case h.Month != nil:
 		return h.Month.validate(slot)
 	case (h.Kind == Noted) != (h.Note != nil):
-		return fmt.Errorf("head of kind %d must have a note if and only if its kind is %d", h.Kind, Noted)
+		return fmt.Errorf("head of kind %d (note: %t): a note needs kind %d, and that kind needs a note",
+			h.Kind, h.Note != nil, Noted)
 	case h.Note == nil:
 		return nil
 	case !slices.Contains([]string{NoteReady, NoteProbe, NoteRetire}, h.Note.Topic):

@@ -46,7 +46,7 @@ func Uints(data []byte, width int, bound *big.Int) ([]*big.Int, error) {
 		buf := words[i*size : i*size : (i+1)*size]
 		out[i] = ints[i].SetBits(buf).SetBytes(data[i*width : (i+1)*width])
 		if out[i].Cmp(bound) >= 0 {
-			return nil, fmt.Errorf("integer %d is out of range", i)
+			return nil, fmt.Errorf("integer at index %d is out of range", i)
 		}
 	}
 	return out, nil
@@ -61,7 +61,7 @@ func CheckUints(data []byte, width int, bound *big.Int) error {
 	limit := bound.FillBytes(make([]byte, width))
 	for i := range len(data) / width {
 		if bytes.Compare(data[i*width:(i+1)*width], limit) >= 0 {
-			return fmt.Errorf("integer %d is out of range", i)
+			return fmt.Errorf("integer at index %d is out of range", i)
 		}
 	}
 	return nil
@@ -96,7 +96,7 @@ func Ints(data []byte, width int, bound *big.Int) ([]*big.Int, error) {
 	}
 	for i, x := range out {
 		if x.Sub(x, powerOfTwo(8*width-1)).CmpAbs(bound) > 0 {
-			return nil, fmt.Errorf("integer %d is out of range", i)
+			return nil, fmt.Errorf("integer at index %d is out of range", i)
 		}
 	}
 	return out, nil

@@ -150,7 +150,7 @@ func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *t
 	if err == nil {
 		err = trace.finish()
 	}
-	s.voting = machine.Majority()
+	s.voting = machine.UsesVotes()
 	s.stages = trace.stages
 	return &replayEnd{machine, t.Failure(), alone}, err
 }
@@ -251,7 +251,7 @@ func (r *replayer) key(ctx context.Context, named party.Session) (*keygen.Done, 
 // applied, is called for each accepted part.
 func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine,
 	applied func(bus.Record, schema.Event, error)) (bool, error) {
-	if machine.Done() || !machine.Majority() {
+	if machine.Done() || !machine.UsesVotes() {
 		return false, nil
 	}
 	slots := slices.Values(machine.Prefetch())

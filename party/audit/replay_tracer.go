@@ -61,7 +61,7 @@ func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
 	if t.stage().Last < t.round {
 		t.stage().extend(t.round, t.plan)
 	}
-	left := t.machine.Left()[t.left:]
+	left := t.machine.LeaveReasons()[t.left:]
 	t.left += len(left)
 	accepted := event.Head != nil && err == nil && len(left) == 0
 	if accepted && event.Head.Kind != schema.Vote {

@@ -68,7 +68,7 @@ func (w *witness) mustSendBefore(r bus.Record) bool {
 	event, err := schema.Open(r.Subject, r.Data, w.machine.Session().Roster)
 	return err == nil && event.Slot.From == w.machine.Self() && event.Slot.Round == w.machine.Number() &&
 		w.machine.MustSend() && event.Head.Kind != schema.Vote && event.Head.Abort == nil &&
-		!(w.keyless && w.machine.Majority())
+		!(w.keyless && w.machine.UsesVotes())
 }
 
 // Get reads a record. It ends the replay if a withheld part is missing, since that part will never

@@ -108,7 +108,7 @@ func (n *node) tick(now time.Time) error {
 	}
 	// A round decided by votes gets a full grace period before this party gives up, since the round
 	// may have begun after the deadline.
-	inGrace := m.Majority() && now.Sub(w.since) < n.Grace
+	inGrace := m.UsesVotes() && now.Sub(w.since) < n.Grace
 	gaveUp := n.clock.aborted > 0 || !n.clock.observingSince.IsZero()
 	if !awaitingVotes && (gaveUp || (!inGrace && n.deadlinePassed(now))) {
 		if err := n.giveUp(now); err != nil || !m.Observing() {
@@ -236,7 +236,7 @@ func (n *node) vote(overdue bool) error {
 // other members; see [party.Machine.FinishAlone]. On success it returns true and errFinished. cause
 // is the error that ended the session, if any, and is only logged.
 func (n *node) finishLocally(cause error) (held bool, err error) {
-	if !n.Machine.Majority() {
+	if !n.Machine.UsesVotes() {
 		return false, nil
 	}
 	for more := true; more; more = n.backlog {

@@ -148,7 +148,7 @@ func (n *node) syncRound() error {
 
 // reportLeft logs the reason for each member that has left the session since the last call.
 func (n *node) reportLeft() {
-	for _, reason := range n.Machine.Left()[n.left:] {
+	for _, reason := range n.Machine.LeaveReasons()[n.left:] {
 		n.left++
 		n.Logger.Warn().Int("round", n.reportedRound).Err(reason).Msg("a member has dropped out; the session continues")
 	}

@@ -276,7 +276,7 @@ func (n *node) apply(record bus.Record) error {
 		return nil
 	}
 	kind := Received
-	if len(n.Machine.Left()) > n.left && event.Head.Abort == nil {
+	if len(n.Machine.LeaveReasons()) > n.left && event.Head.Abort == nil {
 		kind = Late
 	} else if err == nil && event.Head.Kind == schema.Page {
 		n.pages[event.Slot.From] = n.pages[event.Slot.From].plus(event)

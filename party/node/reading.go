@@ -222,7 +222,7 @@ const prefetchTimeLimit = 3 * time.Second
 func (n *node) prefetch() error {
 	attempts := func(slot schema.Slot) int { return n.failures[slot].attempts }
 	due := slices.DeleteFunc(n.Machine.Prefetch(), func(slot schema.Slot) bool {
-		return attempts(slot) > 0 && !n.Machine.Majority()
+		return attempts(slot) > 0 && !n.Machine.UsesVotes()
 	})
 	slices.SortStableFunc(due, func(a, b schema.Slot) int { return cmp.Compare(attempts(a), attempts(b)) })
 	begun, incomplete := time.Now(), ""

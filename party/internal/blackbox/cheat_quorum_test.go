@@ -94,7 +94,7 @@ func TestCheatsWithQuorum(t *testing.T) {
 					t.Errorf("%q: %v", r.Machine.Self(), errs[i])
 					continue
 				}
-				checkHeadError(t, r.Machine.Left()[0], slot, c.want, c.is)
+				checkHeadError(t, r.Machine.LeaveReasons()[0], slot, c.want, c.is)
 			}
 		})
 	}

@@ -117,7 +117,7 @@ func TestCheatsOfVerification(t *testing.T) {
 			setLast := func(data []byte) []byte {
 				return slices.Concat(shorter(m.width)(data), m.bound.FillBytes(make([]byte, m.width)))
 			}
-			run(m.row("the bound", setLast, fmt.Sprintf("integer %d is out of range", m.count-1)))
+			run(m.row("the bound", setLast, fmt.Sprintf("integer at index %d is out of range", m.count-1)))
 		}
 		if !long.Enabled() {
 			continue
@@ -131,6 +131,6 @@ func TestCheatsOfVerification(t *testing.T) {
 	}
 	for _, round := range []string{"rescale", "product.2"} {
 		m := verificationMessage{round: round, to: 0, victim: "alice"}
-		run(m.row("above the bound", fill(0xff), "integer 0 is out of range"))
+		run(m.row("above the bound", fill(0xff), "integer at index 0 is out of range"))
 	}
 }

@@ -184,7 +184,7 @@ func (v *voteSession) fetch(p *voteParty) (bool, error) {
 		if err == nil {
 			err = v.apply(p, event)
 		}
-		if errors.Is(err, schema.ErrUntrusted) && p.Majority() {
+		if errors.Is(err, schema.ErrUntrusted) && p.UsesVotes() {
 			return false, nil
 		}
 		if errors.Is(err, schema.ErrUntrusted) {
@@ -237,8 +237,8 @@ func (v *voteSession) checkError(p *voteParty) {
 		v.t.Fatalf("member %d blames an honest one: %v", p.member, err)
 	case errors.As(err, &aborted) && aborted.By != cheat && aborted.Culprit != "" && aborted.Culprit != cheat:
 		v.t.Fatalf("an honest one is blamed: %v", err)
-	case countNonAborts(p.Left()) > 1:
-		v.t.Fatalf("member %d goes on without two members that have not aborted: %v", p.member, p.Left())
+	case countNonAborts(p.LeaveReasons()) > 1:
+		v.t.Fatalf("member %d goes on without two members that have not aborted: %v", p.member, p.LeaveReasons())
 	case !errors.As(err, &aborted) && !v.cheated:
 		v.t.Fatalf("member %d, where all are honest: %v", p.member, err)
 	case errors.As(err, &aborted) && !v.aborted:
@@ -429,7 +429,7 @@ func (v *voteSession) finish() {
 	}
 	for _, p := range honest {
 		honestExcluded := slices.ContainsFunc(p.Excluded(), func(name string) bool { return name != v.roster.Member(v.cheat).Name })
-		if p.ended == nil && !p.Done() && p.Majority() && !v.aborted && !honestExcluded {
+		if p.ended == nil && !p.Done() && p.UsesVotes() && !v.aborted && !honestExcluded {
 			v.t.Fatalf("member %d stands still: %s", p.member, p.state())
 		}
 	}

@@ -147,7 +147,7 @@ func forgedHeads(t *testing.T, roster *schema.Roster, m *party.Machine, honest s
 		// Omit the next round's vote and head: callers must apply this round's parts first.
 		heads = heads[:len(heads)-2]
 	}
-	if m.Majority() {
+	if m.UsesVotes() {
 		// In a round decided by votes, such heads cause no error. Their sender leaves the session
 		// instead; see TestCheatsWithQuorum.
 		return nil

@@ -33,7 +33,7 @@ func outcomeOf(m *party.Machine, err error) outcome {
 	}
 	_, transcript := m.Position()
 	o := outcome{verdict: party.VerdictDone, history: fmt.Sprintf("%x without %v", transcript, m.Excluded())}
-	for _, reason := range m.Left() {
+	for _, reason := range m.LeaveReasons() {
 		o.culprit += party.Culprit(reason)
 	}
 	switch done := m.Round().(type) {

@@ -283,7 +283,7 @@ func (p *execution) abort(member int) {
 // checkBlame fails the test if an honest party blames an honest member.
 func (p *execution) checkBlame(t *testing.T) {
 	for member, r := range p.readers {
-		for _, err := range append(r.Machine.Left(), r.Err()) {
+		for _, err := range append(r.Machine.LeaveReasons(), r.Err()) {
 			culprit, blamed := r.Machine.Session().Roster.Index(party.Culprit(err))
 			if member != p.cheater && blamed && culprit != p.cheater {
 				t.Errorf("%s: %v", r.Machine.Self(), err)

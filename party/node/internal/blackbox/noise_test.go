@@ -227,9 +227,9 @@ func TestCheatsThroughNodes(t *testing.T) {
 		culprit string
 		want    string // expected substring of each honest node's error
 	}{
-		{"sieve", 0, "bob", "risk.s.keygen.1.alice.bob.head: integer 0 is out of range"},
-		{"theta", party.Everybody, "bob", "all.bob.head: integer 0 is out of range"},
-		{"moduli", party.Everybody, "bob", "all.bob.head: integer 0 is out of range"},
+		{"sieve", 0, "bob", "risk.s.keygen.1.alice.bob.head: integer at index 0 is out of range"},
+		{"theta", party.Everybody, "bob", "all.bob.head: integer at index 0 is out of range"},
+		{"moduli", party.Everybody, "bob", "all.bob.head: integer at index 0 is out of range"},
 	} {
 		t.Run(c.round, func(t *testing.T) {
 			w := newWorld(t)

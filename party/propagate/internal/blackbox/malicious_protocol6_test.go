@@ -102,7 +102,7 @@ func testLies(t *testing.T, version uint8) {
 		if party.VerdictOf(err) != test.verdict || stalled {
 			t.Errorf("%s to %d: %s: %v", test.round, test.to, readers[test.reader].Machine.Name(), err)
 		}
-		for _, err := range slices.Concat(errs, readers[3].Machine.Left()) {
+		for _, err := range slices.Concat(errs, readers[3].Machine.LeaveReasons()) {
 			if culprit := party.Culprit(err); culprit != "" && culprit != malicious {
 				t.Errorf("%s to %d: %v", test.round, test.to, err)
 			}

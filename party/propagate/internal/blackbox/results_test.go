@@ -50,7 +50,7 @@ func TestOneBankCannotBlockAllResults(t *testing.T) {
 		run(t, bob)
 		if _, done := bob.Machine.Round().(*propagate.Done); !done && !bob.Machine.FinishAlone() {
 			t.Errorf("bob is in %s, waits for %v, and has lost the result that he held; left: %v",
-				bob.Machine.Name(), bob.Machine.Waiting(), bob.Machine.Left())
+				bob.Machine.Name(), bob.Machine.Waiting(), bob.Machine.LeaveReasons())
 		}
 	}
 }
