@@ -88,12 +88,15 @@ type Consent struct {
 // Add records e, which is the next entry of the named log.
 func (c Consents) Add(log string, e Entry) {
 	consent, given := c[e.Slot.From]
-	// Verify only what can matter. Protocols 4 and 5 write a note as an abort.
-	if claimed := e.Claimed(); !given && claimed.Abort == nil && (claimed.Note == nil || claimed.Note.Name != log) {
+	note, claimed := schema.Note{Topic: schema.NoteRetire, Name: log}, e.Claimed()
+	isText := claimed.Abort != nil && claimed.Abort.Reason == note.Text() // as in protocols 4 and 5
+	consents := isText || (claimed.Note != nil && *claimed.Note == note)
+	follows := given && (claimed.Month != nil || len(claimed.Parts) > 0)
+	if !consents && !follows { // e changes nothing, so its signature need not be verified
 		return
 	}
 	switch head, _ := e.Verified(); {
-	case head.Note != nil && *head.Note == schema.Note{Topic: schema.NoteRetire, Name: log}:
+	case head.Note != nil && *head.Note == note:
 		c[e.Slot.From] = Consent{Stands: true, Resumed: make(map[string]bool)}
 	case given && head.Month != nil:
 		consent.Resumed[head.Month.Month] = true
