@@ -92,7 +92,8 @@ func listPackages(t *testing.T) packageList {
 	t.Helper()
 	const format = `{{.ImportPath}}|{{.Export}}|{{.Dir}}|{{join .GoFiles ","}}`
 	args := []string{"list", "-export", "-deps", "-f", format, "riskprop/schema", "riskprop/crypto/...",
-		"riskprop/party", "riskprop/party/keygen/...", "riskprop/party/propagate", "riskprop/party/ledger/...", "riskprop/party/propagate/plain",
+		"riskprop/party", "riskprop/party/keygen/...", "riskprop/party/propagate", "riskprop/party/ledger/...",
+		"riskprop/party/propagate/plain",
 		"time", "math/rand/v2", "crypto/rand", "maps", "sync", "os", "runtime", "crypto/ed25519", "strconv"}
 	command := hermetic.Go(args...)
 	command.Stderr = os.Stderr

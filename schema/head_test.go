@@ -131,13 +131,15 @@ func TestOpenRefusesOtherSigners(t *testing.T) {
 	if _, err := Open(subject, seal(Protocol4, signedText(Protocol4, subject, payload)), roster); err != nil {
 		t.Errorf("the control: %v", err)
 	}
-	wantOpenRejects(t, roster, "another protocol than was signed", subject, seal(Protocol4+1, signedText(Protocol4, subject, payload)))
+	wantOpenRejects(t, roster, "another protocol than was signed", subject,
+		seal(Protocol4+1, signedText(Protocol4, subject, payload)))
 	other, err := Open(subject, seal(Protocol8+1, signedText(Protocol8+1, subject, payload)), roster)
 	if err != nil || !reflect.DeepEqual(other.Head, &Head{Protocol: Protocol8 + 1}) {
 		t.Errorf("a head of another protocol: %+v, %v", other.Head, err)
 	}
 	wantOpenRejects(t, roster, "the payload alone is signed", subject, seal(Protocol4, payload))
-	wantOpenRejects(t, roster, "no purpose is signed", subject, seal(Protocol4, append([]byte(subject+"\n"), payload...)))
+	wantOpenRejects(t, roster, "no purpose is signed", subject,
+		seal(Protocol4, append([]byte(subject+"\n"), payload...)))
 	wantOpenRejects(t, roster, "no signature", subject, Encode(envelope{Protocol: Protocol4, Payload: payload}))
 }
 

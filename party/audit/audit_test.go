@@ -22,7 +22,8 @@ func TestFinished(t *testing.T) {
 	s := finishedFixture(t)
 	auditor, alice := s.export("auditor.rplog", "audrey"), s.export("alice.rplog", "alice")
 	text, err := run(t, request{File: []string{auditor}, Consortium: "consortium.yaml"})
-	if err != nil || !strings.HasPrefix(text, "Verified: the key generation keys-2026 and the propagation run-2026 are complete and unchanged.\n") {
+	if err != nil || !strings.HasPrefix(text,
+		"Verified: the key generation keys-2026 and the propagation run-2026 are complete and unchanged.\n") {
 		t.Errorf("%v in %s", err, text)
 	}
 	s.write("scores.csv", "id,initial_score,risk_score\nx,0.500000000000,0.031250000000\n")

@@ -35,7 +35,8 @@ func exportPropagation(b *testing.B) (path string, key *keygen.Done) {
 	roster := consortium.Roster()
 	dealt, shares := pailliertest.Deal(sample.Stream([32]byte{1}), 2048, roster.Len(), 1)
 	key = &keygen.Done{Key: dealt, ID: keygen.KeyID(dealt, roster)}
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion1, Session: "run", Roster: roster.Digest(), Key: key.ID, KeySession: "keys",
+	manifest := schema.PropagateManifest{Version: schema.ManifestVersion1, Session: "run", Roster: roster.Digest(),
+		Key: key.ID, KeySession: "keys",
 		Periods: 1, Delta: []uint64{1 << 31, 1 << 31, 1 << 31}, ScoreBits: config.DefaultScoreBits, WeightBits: config.DefaultWeightBits, MaxEdges: config.DefaultMaxEdges}
 	folders, err := exampledata.Random(exampledata.Config{Banks: 3, Accounts: benchAccounts, Transactions: 2 * benchAccounts, Periods: 1, Seed: 1})
 	if err != nil {

@@ -25,7 +25,8 @@ func TestPages(t *testing.T) {
 	s.Play(nil)
 	for _, as := range []string{"", "alice"} {
 		text, err := run(t, request{File: []string{s.export("log"+as, "alice")}, As: as, Config: "alice.yaml"})
-		if err != nil || !strings.Contains(text, "Verified: the key generation keys-2026 and the propagation run-2026 are complete and unchanged.") {
+		if err != nil || !strings.Contains(text,
+			"Verified: the key generation keys-2026 and the propagation run-2026 are complete and unchanged.") {
 			t.Errorf("%v in %s", err, text)
 		}
 	}

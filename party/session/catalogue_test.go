@@ -125,7 +125,8 @@ func TestEntriesAreVerifiedOnlyOnRequest(t *testing.T) {
 
 func TestOnlyLimitsTheEntries(t *testing.T) {
 	c := catalogueOf(t, "start bob:start event")
-	later := schema.Slot{Session: "s0", Proto: schema.Keygen, Round: 1, To: schema.All, From: "bob", Part: schema.HeadPart}
+	later := schema.Slot{Session: "s0", Proto: schema.Keygen, Round: 1, To: schema.All,
+		From: "bob", Part: schema.HeadPart}
 	if err := c.Log.Append(t.Context(), later.Subject(), []byte("x")); err != nil {
 		t.Fatal(err)
 	}
