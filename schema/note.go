@@ -57,7 +57,9 @@ func (h *Head) validateTyped(slot Slot) error {
 			h.Kind, h.Note != nil, Noted)
 	case h.Note == nil:
 		return nil
-	case !slices.Contains([]string{NoteReady, NoteProbe, NoteRetire}, h.Note.Topic):
+	}
+	switch words, _ := noteWords(h.Note.Topic); {
+	case words == "":
 		return fmt.Errorf("unknown note topic %.40q", h.Note.Topic)
 	case h.Note.Text() != Printable(h.Note.Text()):
 		return fmt.Errorf("note on %.40q with digest %.40q is too long or not printable", h.Note.Name, h.Note.Digest)
