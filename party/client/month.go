@@ -122,7 +122,7 @@ func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*
 		absent, _ := m.Absent(slot.Session)
 		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session, absent).Fields())
 		record.Outdated = !signed.Propagate.CanStart()
-	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
+	case session.IsNoManifest(err):
 		// An unreadable manifest is not fatal here, since a server replica may be lagging. The
 		// session's first round waits for the manifest and validates it.
 	default:

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"riskprop/bus"
@@ -58,7 +57,7 @@ func (c *Client) SignedManifest(ctx context.Context, log bus.Log, id string,
 	switch {
 	case err == nil:
 		return signed.Propagate, nil
-	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
+	case session.IsNoManifest(err):
 		err = nil
 	}
 	return schema.PropagateManifest{}, err

@@ -3,7 +3,6 @@ package session
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"riskprop/bus"
 	"riskprop/party"
@@ -69,7 +68,7 @@ func (c Catalogue) Month(ctx context.Context, e Entry) (string, error) {
 		switch {
 		case err == nil:
 			return store.SessionMonth(signed.Propagate), nil
-		case !errors.Is(err, bus.ErrNone) && !errors.Is(err, party.ErrMissing) && !errors.Is(err, schema.ErrUntrusted):
+		case !IsNoManifest(err):
 			return c.Invitation.MonthOf(e.Slot.Session), err
 		}
 	}

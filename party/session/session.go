@@ -94,7 +94,7 @@ func Describe(ctx context.Context, log bus.Log, session party.Session) (*Descrip
 				most = weight
 				s.Keygen, s.Propagate = one.Keygen, one.Propagate
 			}
-		case !errors.Is(err, bus.ErrNone) && !errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrMissing):
+		case !IsNoManifest(err):
 			return nil, err
 		}
 	}
@@ -116,6 +116,12 @@ func SignedBy(ctx context.Context, log bus.Log, session party.Session, member st
 		return nil, err
 	}
 	return s, nil
+}
+
+// IsNoManifest reports whether an error from [SignedBy] means that the log has no valid manifest of
+// the member, and not that a read has failed.
+func IsNoManifest(err error) bool {
+	return errors.Is(err, bus.ErrNone) || errors.Is(err, party.ErrMissing) || errors.Is(err, schema.ErrUntrusted)
 }
 
 // Protocol returns the session's protocol version.
