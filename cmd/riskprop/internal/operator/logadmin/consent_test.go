@@ -14,11 +14,15 @@ import (
 
 // writeNote appends note to log under the name from, with the signature of signer.
 func (p *monthlyLogs) writeNote(log, session, from, signer string, note schema.Note) {
+	p.writeHead(log, session, from, signer, schema.Head{Protocol: schema.Protocol6, Kind: schema.Noted, Note: &note})
+}
+
+// writeHead is like writeNote, but takes the whole head.
+func (p *monthlyLogs) writeHead(log, session, from, signer string, head schema.Head) {
 	_, id := p.loadParty(signer)
 	identity, err := id.Party()
 	p.must(err)
 	slot := client.NoteSlot(session, from)
-	head := schema.Head{Protocol: schema.Protocol6, Kind: schema.Noted, Note: &note}
 	data, err := identity.SignNote(p.sessions.Consortium.Roster(), slot, head)
 	p.must(err)
 	p.must(p.openAs(from).Sibling(log).Append(p.t.Context(), slot.Subject(), data))

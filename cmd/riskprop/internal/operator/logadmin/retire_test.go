@@ -11,7 +11,6 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli"
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/partytest/long"
@@ -120,15 +119,9 @@ func TestConsentAfterATextNote(t *testing.T) {
 	long.Gate(t)
 	t.Parallel()
 	p := newMonthlyLogs(t)
+	operator, _ := p.loadParty("oscar")
 	writeTextNote := func(name, text string) {
-		_, id := p.loadParty(name)
-		identity, err := id.Party()
-		p.must(err)
-		slot := client.NoteSlot("retire-"+p.log, name)
-		head := schema.Head{Abort: &schema.Abort{Reason: text}}
-		data, err := identity.SignNote(p.sessions.Consortium.Roster(), slot, head)
-		p.must(err)
-		p.must(p.openAs(name).Append(t.Context(), slot.Subject(), data))
+		p.writeHead(operator.Log, "retire-"+p.log, name, name, schema.Head{Abort: &schema.Abort{Reason: text}})
 	}
 	writeTextNote("alice", "the log "+p.log+" may be deleted")
 	writeTextNote("bob", "the log OTHER may be deleted")
