@@ -242,10 +242,7 @@ func (o *operator) repair(ctx context.Context, due map[string]int) (mended bool,
 		}
 	}
 	if changeLeader {
-		stepDown := "STREAM.LEADER.STEPDOWN." + o.want.Name
-		err = o.once(ctx, func(ctx context.Context) error {
-			return o.call(ctx, stepDown, struct{}{}, &struct{}{})
-		}, o.api(stepDown))
+		err = o.stepDown(ctx)
 		mended = mended || err == nil
 	}
 	return mended, err

@@ -89,17 +89,17 @@ func (u *pendingHeads) add(subject string) {
 	u.heads[subject] = time.Now()
 }
 
-// oldestOverdue stops tracking the heads for which seen[subject] is true. It then returns the write
-// time of the oldest head that matches filter and is older than maxBehind, or the zero time. The
-// caller must have read to the end of the log.
-func (u *pendingHeads) oldestOverdue(filter string, seen map[string]bool) (first time.Time) {
+// oldest stops tracking the heads for which seen[subject] is true. It then returns the write time
+// of the oldest head that matches filter, or the zero time. The caller must have read to the end of
+// the log.
+func (u *pendingHeads) oldest(filter string, seen map[string]bool) (first time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for subject, at := range u.heads {
 		switch {
 		case seen[subject]:
 			delete(u.heads, subject)
-		case bus.Match(filter, subject) && time.Since(at) > maxBehind && (first.IsZero() || at.Before(first)):
+		case bus.Match(filter, subject) && (first.IsZero() || at.Before(first)):
 			first = at
 		}
 	}

@@ -42,7 +42,8 @@
 //
 // A head reaches the common stream shortly after Append returns. When a server fails, this can take
 // several seconds, and some heads may be copied twice. Tail ignores the duplicates. [Watch] detects
-// heads that stay missing and repairs the stream.
+// heads that stay missing and repairs the stream. In a shared account, Tail forces a change of the
+// common stream's leader if that has stopped copying the party's own heads.
 //
 // All other records are read by subject. In a cluster, a lagging replica may cause Get to return
 // bus.ErrNone for a record that exists, so callers should retry. While a reader keeps retrying, Get

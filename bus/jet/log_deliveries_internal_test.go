@@ -159,7 +159,7 @@ func TestStatusMessages(t *testing.T) {
 		{"", nats.Header{lastHeader: {"2"}, stalledHeader: {"$JS.FC.RISK.a.2"}}, true, "$JS.FC.RISK.a.2"},
 	} {
 		r.synced = true
-		if err := r.handleStatus(&nats.Msg{Reply: c.reply, Header: c.header}); err != nil {
+		if err := r.handleStatus(t.Context(), &nats.Msg{Reply: c.reply, Header: c.header}); err != nil {
 			t.Error(err)
 		}
 		r.expect("1 2", c.synced)
@@ -228,7 +228,7 @@ func TestHeartbeatBeforeTheEnd(t *testing.T) {
 		r := newReceiver(t, nc)
 		r.feed(1, 1, 2)
 		r.end = 5
-		err := r.handleStatus(&nats.Msg{Header: nats.Header{lastHeader: {"2"}, stalledHeader: {stalled}}})
+		err := r.handleStatus(t.Context(), &nats.Msg{Header: nats.Header{lastHeader: {"2"}, stalledHeader: {stalled}}})
 		if err != nil || r.end != 5 || r.synced != synced {
 			t.Errorf("stalled on %q: end %d, synced %t, %v", stalled, r.end, r.synced, err)
 		}

@@ -108,6 +108,7 @@ type reader struct {
 	tooShortSince time.Time // when the log was first found shorter than expected; zero after a sync
 
 	gap        gap
+	stall      stallRepair
 	previous   nats.SequencePair // sequence numbers of the previous delivery; zero after a reset
 	rewound    bool              // another process has moved the consumer back to messages already handled
 	leader     string            // name of the server that leads the consumer; empty outside a cluster
@@ -174,7 +175,7 @@ func (r *reader) receive(ctx context.Context) error {
 	r.log.lastReceived.Store(&now)
 	meta, err := m.Metadata()
 	if err != nil { // only the server's status messages have no metadata
-		return r.handleStatus(m)
+		return r.handleStatus(ctx, m)
 	}
 	if err := r.handle(m, meta); err != nil {
 		return err
@@ -222,7 +223,7 @@ func (r *reader) ackFlowControl(m *nats.Msg) {
 }
 
 // handleStatus handles a status message from the server: a heartbeat or a flow control request.
-func (r *reader) handleStatus(m *nats.Msg) error {
+func (r *reader) handleStatus(ctx context.Context, m *nats.Msg) error {
 	last, err := strconv.ParseUint(m.Header.Get(lastHeader), 10, 64)
 	stalled := m.Header.Get(stalledHeader) != ""
 	switch {
@@ -241,22 +242,23 @@ func (r *reader) handleStatus(m *nats.Msg) error {
 	default: // the reader is at the end of the log
 		r.end, r.rewound = last, false
 		r.markIntact(last + 1)
-		r.recordDelay()
+		r.handleDelay(ctx)
 	}
 	return nil
 }
 
-// recordDelay records whether one of this party's heads is overdue in the common stream. The reader
-// must be at the end of the log.
-func (r *reader) recordDelay() {
-	late := r.log.underway.oldestOverdue(r.filter, r.seen)
-	if !r.own.seen && time.Since(r.begun) > maxBehind {
-		late = r.begun
+// handleDelay records whether one of this party's heads is overdue in the common stream, and tries
+// to repair that. The reader must be at the end of the log.
+func (r *reader) handleDelay(ctx context.Context) {
+	written := r.log.underway.oldest(r.filter, r.seen)
+	if !r.own.seen {
+		written = r.begun
 	}
 	r.log.behind.Store(nil)
-	if !late.IsZero() {
-		r.log.behind.Store(&late)
+	if !written.IsZero() && time.Since(written) > maxBehind {
+		r.log.behind.Store(&written)
 	}
+	r.repairStall(ctx, written, time.Now())
 }
 
 // handle processes a message of the common stream, and delivers it if it is the next in sequence.
