@@ -248,7 +248,6 @@ func TestTrialOnACluster(t *testing.T) {
 	leader, err := strconv.Atoi(captures(`replicas: 3, led by n(\d)`,
 		s.run("riskprop log create -v -c trial/operator"))[0])
 	clitest.Check(t, err)
-	s.start(captures(`(?m)^  (riskprop log watch .*)`, said)[0])
 
 	bob, charlie := s.start("riskprop party -c trial/bob"), s.start("riskprop party -c trial/charlie")
 	alice := s.startParty("riskprop party -c trial/alice")

@@ -29,7 +29,6 @@ type operator struct {
 	party       *config.Party
 	credentials jet.Credentials
 	connection  *jet.Conn
-	replicated  bool // whether the log was created with three replicas
 }
 
 // connect dials the servers using the operator's configuration and identity.

@@ -149,7 +149,6 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, log jet.LogConfig) e
 	if err != nil {
 		return err
 	}
-	o.replicated = jet.InCluster(o.connection) && fallback == ""
 	if fallback != "" {
 		u.Warn("the log has one replica, so the trial pauses while its server is down; "+
 			"cannot create three replicas: %s",
@@ -182,10 +181,6 @@ func (t Trial) printNextSteps(u *ui.UI, p *plan, r report, o *operator) {
 			"or the context.")
 	}
 	u.Say("Try killing a bank mid-run and restarting it: it resumes from the log.")
-	if o.replicated {
-		u.Say("If you also kill servers, keep this running so that the log recovers faster:")
-		u.Say("  riskprop log watch -c %s", folder(operatorName))
-	}
 	example := r.Members[1] // with generated data this is bob, whose top cases show the joint run's benefit
 	u.Say("\nThen open a bank's report, such as %s, and verify the run or see its rounds:",
 		filepath.Join(r.Folders[example], "scores", sessionName, store.ReportFile))
