@@ -17,6 +17,7 @@ package mem
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"sort"
 	"sync"
@@ -25,13 +26,17 @@ import (
 	"riskprop/bus"
 )
 
+// errDiscarded is the error for accessing a discarded part. It does not wrap bus.ErrNone, because a
+// reader would then wait for the part or blame its sender.
+var errDiscarded = errors.New("the in-memory log has discarded this part")
+
 // Store holds the records of one log. Create it with NewStore. It is safe for concurrent use.
 type Store struct {
 	// Now, if set before the first Append, supplies the Time of each head.
 	Now func() time.Time
 
 	mu      sync.Mutex
-	records []bus.Record   // all records, in write order
+	records []bus.Record   // all records, in write order; Data is nil once discarded
 	index   map[string]int // maps a subject to its index in records
 	heads   []bus.Record   // head records in sequence order; append-only
 	grown   chan struct{}  // closed and replaced when a head is added
@@ -50,7 +55,8 @@ func (s *Store) Open(hook Hook) *Log {
 	return &Log{store: s, hook: hook, closed: make(chan struct{})}
 }
 
-// Records returns a copy of all records, in the order in which they were written. It is for tests.
+// Records returns a copy of all records, in the order in which they were written. A discarded part
+// has no Data. Records is for tests.
 func (s *Store) Records() []bus.Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,11 +67,24 @@ func (s *Store) Records() []bus.Record {
 	return out
 }
 
+// Discard frees the part under subject, if there is one. Unlike a durable log, the store then fails
+// any Get or Append of that subject. Heads are never discarded.
+func (s *Store) Discard(subject string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i, ok := s.index[subject]; ok && s.records[i].Seq == 0 {
+		s.records[i].Data = nil
+	}
+}
+
 // put stores data under subject, unless the subject is taken.
 func (s *Store) put(subject string, data []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i, ok := s.index[subject]; ok {
+		if s.records[i].Data == nil {
+			return fmt.Errorf("append %s: %w", subject, errDiscarded)
+		}
 		if bytes.Equal(s.records[i].Data, data) {
 			return nil
 		}
@@ -92,6 +111,9 @@ func (s *Store) get(subject string) ([]byte, error) {
 	i, ok := s.index[subject]
 	if !ok {
 		return nil, fmt.Errorf("get %s: %w", subject, bus.ErrNone)
+	}
+	if s.records[i].Data == nil {
+		return nil, fmt.Errorf("get %s: %w", subject, errDiscarded)
 	}
 	return bytes.Clone(s.records[i].Data), nil
 }
