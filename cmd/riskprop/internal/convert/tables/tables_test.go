@@ -5,7 +5,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
-	"encoding/xml"
 	"errors"
 	"io"
 	"io/fs"
@@ -444,8 +443,7 @@ func TestDamagedWorksheets(t *testing.T) {
 func FuzzWorksheet(f *testing.F) {
 	f.Add(sheetStart + `<row r="3"><c r="A3" s="3"><v>4.5</v></c><c t="s"><v>0</v></c></row><mergeCell ref="A3:A4"/>`)
 	f.Fuzz(func(t *testing.T, text string) {
-		p := &xmlPart{text: io.LimitedReader{R: strings.NewReader(text)}}
-		p.decoder = xml.NewDecoder(&p.text)
+		p := partOf(strings.NewReader(text))
 		book := &workbook{offsets: []uint32{0, 0}, formats: []numberFormat{{digits: 6}, 3: {date: true}}}
 		w := &worksheet{xmlPart: p, book: book, merged: make(map[int]int)}
 		r, err := tabular.FromRecords("t", w.next, tabular.Options{})

@@ -4,7 +4,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"regexp"
 	"strconv"
@@ -16,53 +15,14 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// xmlPart streams one of a workbook's XML files in bounded memory.
-type xmlPart struct {
-	text    io.LimitedReader // XML input; nextElement resets the read limit
-	decoder *xml.Decoder
-	depth   int
-	size    int
-}
-
-func (p *xmlPart) progress() (done, all int) { return int(p.decoder.InputOffset()), p.size }
-
-func (p *xmlPart) token() (xml.Token, error) {
-	token, err := p.decoder.RawToken()
-	switch token.(type) {
-	case xml.StartElement:
-		p.depth++
-	case xml.EndElement:
-		p.depth--
-	}
-	switch {
-	case p.text.N <= 0:
-		return nil, tabular.ErrLong
-	case err != nil && (err != io.EOF || p.depth != 0):
-		return nil, damaged(err)
-	}
-	return token, err
-}
-
-// nextElement returns the next start tag at any depth. It resets the read limit, so that up to
-// tabular.MaxRow bytes can be read before the next call.
-func (p *xmlPart) nextElement() (xml.StartElement, error) {
-	p.text.N = tabular.MaxRow
-	for {
-		token, err := p.token()
-		if element, ok := token.(xml.StartElement); ok || err != nil {
-			return element, err
-		}
-	}
-}
-
 // charEscape matches the xlsx escape for characters that XML cannot represent.
 var charEscape = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
 // cellContent is the content of a cell or shared string.
 type cellContent struct {
 	text     string
-	hasValue bool              // a value or text element is present, though it may be empty
-	formula  *xml.StartElement // start tag of the formula, or nil
+	hasValue bool       // a value or text element is present, though it may be empty
+	formula  []xml.Attr // attributes of the formula; nil only if there is none
 }
 
 // content reads the rest of a cell or shared string. The text is its value (<v>) or text (<t>),
@@ -71,26 +31,24 @@ func (p *xmlPart) content(inline bool) (c cellContent, err error) {
 	var value, runs []byte
 	element, phonetic := "", false
 	for depth := p.depth; p.depth >= depth && err == nil; {
-		var token xml.Token
-		switch token, err = p.token(); t := token.(type) {
-		case xml.StartElement:
-			element = t.Name.Local
-			switch element {
-			case "f":
-				c.formula = new(t)
-			case "v", "t":
-				c.hasValue = true
-			case "rPh":
-				phonetic = true
+		if err = p.nextToken(); p.step != 0 {
+			element = p.name
+		}
+		switch element {
+		case "f":
+			if p.step > 0 {
+				c.formula = append([]xml.Attr{}, p.attr...)
 			}
-		case xml.EndElement:
-			element = ""
-		case xml.CharData:
-			if element == "v" {
-				value = append(value, t...)
-			} else if element == "t" && !phonetic {
-				runs = append(runs, t...)
+		case "v":
+			c.hasValue = true
+			value = append(value, p.text...)
+		case "t":
+			c.hasValue = true
+			if !phonetic {
+				runs = append(runs, p.text...)
 			}
+		case "rPh":
+			phonetic = true
 		}
 	}
 	if value == nil || (inline && runs != nil) {
@@ -106,8 +64,8 @@ func (p *xmlPart) content(inline bool) (c cellContent, err error) {
 	return c, err
 }
 
-func attribute(element xml.StartElement, name string) string {
-	for _, a := range element.Attr {
+func attribute(attributes []xml.Attr, name string) string {
+	for _, a := range attributes {
 		if a.Name.Local == name {
 			return a.Value
 		}
@@ -130,17 +88,16 @@ func (w *worksheet) next() (tabular.Record, error) {
 	r.Kinds = r.Kinds[:0]
 	r.Faults = nil
 	for {
-		element, err := w.nextElement()
-		switch {
+		switch err := w.nextElement(); {
 		case err != nil:
 			return *r, err
-		case element.Name.Local == "row":
-			line, _ := strconv.Atoi(attribute(element, "r")) // the row number is optional
+		case w.name == "row":
+			line, _ := strconv.Atoi(attribute(w.attr, "r")) // the row number is optional
 			r.Line = max(r.Line+1, line)
 			err := w.readRow()
 			return *r, err
-		case element.Name.Local == "mergeCell":
-			w.addMerged(attribute(element, "ref"))
+		case w.name == "mergeCell":
+			w.addMerged(attribute(w.attr, "ref"))
 		}
 	}
 }
@@ -175,28 +132,27 @@ func (w *worksheet) readRow() error {
 	}
 	uncomputed := 0 // last column that a formula without a result covers
 	for depth, column := w.depth, 0; w.depth >= depth; {
-		token, err := w.token()
+		err := w.nextToken()
 		if err != nil {
 			return err
 		}
-		cell, ok := token.(xml.StartElement)
-		if !ok || cell.Name.Local != "c" {
+		if w.name != "c" {
 			continue
 		}
 		column++
-		if name := attribute(cell, "r"); name != "" {
+		if name := attribute(w.attr, "r"); name != "" {
 			column, err = excelize.ColumnNameToNumber(strings.TrimRight(name, "0123456789"))
 		}
 		if err != nil || column <= len(r.Cells) || column > tabular.MaxColumns {
 			return damaged(errInconsistent)
 		}
-		cellType := attribute(cell, "t")
+		cellType, style := attribute(w.attr, "t"), attribute(w.attr, "s")
 		c, err := w.content(cellType == "inlineStr")
 		if err != nil {
 			return err
 		}
 		if w.book.isUncomputed(c, cellType) {
-			last := min(width, max(column, lastColumn(*c.formula)))
+			last := min(width, max(column, lastColumn(c.formula)))
 			for field := max(column-1, uncomputed); field < last; field++ {
 				r.Faults = append(r.Faults, tabular.Fault{Field: field, Err: errUncomputed})
 			}
@@ -205,7 +161,7 @@ func (w *worksheet) readRow() error {
 		if c.text == "" || column <= uncomputed || column > width {
 			continue
 		}
-		text, kind, fault := w.book.value(c.text, cellType, attribute(cell, "s"))
+		text, kind, fault := w.book.value(c.text, cellType, style)
 		w.pad(column - 1)
 		r.Cells, r.Kinds = append(r.Cells, text), append(r.Kinds, kind)
 		if fault != nil {
@@ -237,7 +193,7 @@ func (b *workbook) isUncomputed(c cellContent, cellType string) bool {
 
 // lastColumn returns the last column that an array formula fills, or 0 for another formula. Only
 // the first cell of an array holds the formula.
-func lastColumn(formula xml.StartElement) int {
+func lastColumn(formula []xml.Attr) int {
 	_, last, _ := strings.Cut(attribute(formula, "ref"), ":")
 	column, _, err := excelize.CellNameToCoordinates(last)
 	if err != nil || attribute(formula, "t") != "array" {

@@ -183,7 +183,7 @@ func (b *workbook) metadata(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := io.ReadAll(p.text.R)
+	text, err := io.ReadAll(p.R)
 	if err != nil {
 		return nil, damaged(err)
 	}
@@ -320,8 +320,7 @@ func (b *workbook) readStrings(name string) error {
 	}
 	p, err := b.openPart(name, maxStrings)
 	for err == nil {
-		var element xml.StartElement
-		if element, err = p.nextElement(); element.Name.Local == "si" {
+		if err = p.nextElement(); err == nil && p.name == "si" {
 			var c cellContent
 			c, err = p.content(true)
 			b.shared.WriteString(c.text)
@@ -354,7 +353,7 @@ func (b *workbook) openPart(name string, limit uint64) (*xmlPart, error) {
 	if err != nil {
 		return nil, damaged(err)
 	}
-	p := &xmlPart{text: io.LimitedReader{R: text}, size: int(size)}
-	p.decoder = xml.NewDecoder(&p.text)
+	p := &xmlPart{LimitedReader: io.LimitedReader{R: text}, size: int(size)}
+	p.decoder = xml.NewDecoder(p)
 	return p, nil
 }
