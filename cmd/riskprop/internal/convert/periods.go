@@ -62,10 +62,17 @@ func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 // trimMargin removes an entry from s.margin if s.payments already has a payment with the same
 // period, accounts and kind.
 func (s *periodSums) trimMargin() {
+	var mayHaveMargin [256]bool // by the period's low byte; saves the search for other periods
+	for _, p := range s.margin {
+		mayHaveMargin[uint8(p.day)] = true
+	}
 	repeated := make([]atomic.Bool, len(s.margin))
 	parallel.Each(len(s.payments), rangeSize, func(i int) {
 		p := s.payments[i]
 		p.day = cell.Day(s.periodOf(p))
+		if !mayHaveMargin[uint8(p.day)] {
+			return
+		}
 		if at, listed := slices.BinarySearchFunc(s.margin, p, compareBookings); listed {
 			repeated[at].Store(true)
 		}
