@@ -8,6 +8,30 @@ import (
 	"testing"
 )
 
+// A cell is cleaned in the same way whatever else its line contains.
+func TestCleaningIgnoresOtherCells(t *testing.T) {
+	pieces := []string{"a", "1", "ü", " ", "'=", "\u00a0", "\u2003", "\u200b", "\x00", "\xff", "\xc3"}
+	r := rand.New(rand.NewPCG(1, 1))
+	for range 5000 {
+		var want Record
+		cells := make([]string, 2)
+		for i := range cells {
+			for range r.IntN(4) {
+				cells[i] += pieces[r.IntN(len(pieces))]
+			}
+			want.Cells = append(want.Cells, Unescape(trim(cells[i])))
+			if CheckText(trim(cells[i])) != nil {
+				want.notText = append(want.notText, i)
+			}
+		}
+		s := &scanner{delimiter: ",", notes: new(notes)}
+		s.ahead = []string{strings.Join(cells, ",")}
+		if got, _ := s.record(0); !slices.Equal(got.Cells, want.Cells) || !slices.Equal(got.notText, want.notText) {
+			t.Fatalf("%q gives %q, %v; want %q, %v", cells, got.Cells, got.notText, want.Cells, want.notText)
+		}
+	}
+}
+
 func TestFastPathsAgreeWithTheGeneralOnes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	draw := func(usual string) (text string) {

@@ -145,7 +145,7 @@ func (s *scanner) record(at int) (Record, int) {
 		return Record{Line: r.Line, err: errWide}, n
 	}
 	line, _ := s.peek(at)
-	r.clean(n == 1 && isPlain(line))
+	r.clean(n == 1 && CheckText(line) == nil && !strings.Contains(line, "\u00a0"))
 	return r, n
 }
 
@@ -171,12 +171,12 @@ func (s *scanner) parse(at int) (Record, int) {
 	return r, n
 }
 
-// clean trims and unescapes the cells of r, and records those that are not text. If plain is set,
-// all cells satisfy isPlain.
-func (r *Record) clean(plain bool) {
+// clean trims and unescapes the cells of r, and records those that are not text. If isText is set,
+// all cells pass CheckText and have no no-break space.
+func (r *Record) clean(isText bool) {
 	for i, cell := range r.Cells {
-		// Skip ASCII cells that need no trimming or unescaping.
-		if cell == "" || (cell[0] > '\'' && cell[len(cell)-1] > '"' && (plain || isPlain(cell))) {
+		// Skip cells that need no trimming or unescaping. As int8, bytes outside ASCII are negative.
+		if cell == "" || (int8(cell[0]) > '\'' && int8(cell[len(cell)-1]) > '"' && (isText || isPlain(cell))) {
 			continue
 		}
 		cell = trim(cell)
