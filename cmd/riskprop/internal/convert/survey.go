@@ -26,9 +26,10 @@ type surveyedColumn struct {
 	isKind        bool
 	ignored, only []string // the column's values under these keys of the mapping
 
-	values    []*columnValue // one for all the texts that a filter treats as equal
-	byText    map[string]*columnValue
-	isPartial bool // the column has further values
+	values     []*columnValue // one for all the texts that a filter treats as equal
+	byText     map[string]*columnValue
+	isPartial  bool // the column has further values
+	isFreeText bool // only an adverse value can lead to a finding, so the others are no longer counted
 }
 
 // columnValue is a value of a surveyedColumn.
@@ -99,10 +100,14 @@ func valuesFor(conditions []config.Condition, header []string, field int) (value
 func (c surveyedField) add(row *cursor, p *payment, counts bool) {
 	text := row.Row[c.field]
 	text = text[:min(len(text), 4*ledger.MaxID)]
+	if c.isFreeText && !c.Meaning(text).IsAdverse() {
+		return
+	}
 	v := c.byText[text]
 	if v == nil && len(c.byText) >= maxTexts && !c.isKind { // the number of kinds is limited elsewhere
-		c.isPartial = true
 		m := c.Meaning(text)
+		c.isFreeText = !c.isPartial && !m.IsAdverse() && c.saysNothing()
+		c.isPartial = true
 		if !counts || !m.IsAdverse() || len(c.byText) >= 2*maxTexts || c.accepts(text, m) {
 			return
 		}
@@ -118,6 +123,13 @@ func (c surveyedField) add(row *cursor, p *payment, counts bool) {
 	case v.meaning.IsUnbooked(), v.meaning == cell.Reversed && p.flags&reverses == 0:
 		v.uncounted.add(row)
 	}
+}
+
+// saysNothing reports whether neither the column's name nor any value suggests a status or a
+// currency, and the values are too many for a finding to list.
+func (c *surveyedColumn) saysNothing() bool {
+	isTelling := func(v *columnValue) bool { return v.meaning != cell.Unknown || c.NamesCurrency(v.text) }
+	return !c.IsNamed() && !c.IsCurrency && len(c.values) > maxListed && !slices.ContainsFunc(c.values, isTelling)
 }
 
 // value returns the value for text, and adds it if it is new.
