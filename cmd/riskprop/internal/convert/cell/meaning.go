@@ -84,6 +84,17 @@ var valueMeanings = sync.OnceValue(func() map[string]Meaning {
 	return meanings
 })
 
+// keyStarts marks the first three characters of each key of valueMeanings, by startIndex.
+var keyStarts = sync.OnceValue(func() *[1 << 15]bool {
+	starts := new([1 << 15]bool)
+	for key := range valueMeanings() {
+		starts[startIndex(key+"  ")] = true
+	}
+	return starts
+})
+
+func startIndex(key string) int { return int(key[0]%32)<<10 | int(key[1]%32)<<5 | int(key[2]%32) }
+
 // negated returns the opposite of m, which is Booked or Approved. A row that is not booked may
 // precede one that is, so it counts as pending.
 func (m Meaning) negated() Meaning {
@@ -98,6 +109,10 @@ func (m Meaning) negated() Meaning {
 func MeaningOf(text string) Meaning {
 	const longest = 40
 	if text == "" || IsDigit(text[0]) {
+		return Unknown
+	}
+	start := appendKey(make([]byte, 0, 4), text[:min(len(text), 4)])
+	if len(start) >= 3 && !keyStarts()[startIndex(string(start))] { // fast path for names and free text
 		return Unknown
 	}
 	lookUp := func(text string) Meaning { return valueMeanings()[string(appendKey(make([]byte, 0, longest), text))] }
