@@ -180,6 +180,7 @@ type Log struct {
 	retries      atomic.Uint64
 	outages      Outages
 	underway     pendingHeads
+	stall        stallRepair
 	usable       atomic.Bool               // checkUsable has succeeded and need not be repeated
 	clustered    atomic.Bool               // Tail has found the log on a cluster
 	unreplicated atomic.Bool               // the log is in a cluster but has only one replica

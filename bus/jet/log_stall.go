@@ -3,6 +3,7 @@ package jet
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -12,55 +13,57 @@ import (
 // seconds, because it waits for a reply that was lost while the member's stream had no leader. A
 // new leader asks again at once. In a shared account, the member may request that change itself.
 
-// leaderGrace is how long a party watches a stalled leader before asking it to step down. It gives
-// a new leader, perhaps one that another party has just requested, time to start copying.
-const leaderGrace = 2 * heartbeat
-
-// stallRepair decides when a party asks the common stream's leader to step down.
+// stallRepair decides when a party asks the common stream's leader to step down. The first stalled
+// leader has two seconds to recover, and each further one twice as long, whoever replaced the
+// previous one. A slow cluster or a lasting fault thus causes few changes, however many parties wait.
 type stallRepair struct {
-	leader    string    // server that was stalled at the last check; empty if none was
-	since     time.Time // when leader was first found stalled
-	attempts  int       // never reset, so that a lasting fault causes few leader changes
-	notBefore time.Time // earliest time of the next check
+	mu         sync.Mutex
+	leader     string    // last server that was found stalled; empty after this party's request
+	since      time.Time // start of the checks that have all found leader stalled; zero if the last did not
+	leaders    int       // number of stalled leaders so far
+	isDisabled bool      // a request has failed permanently, for example because it is not permitted
 }
 
-// observe records the result of a check, and reports whether leader has been stalled for
-// leaderGrace. An empty leader means that the check found no stall.
+// observe records the result of a check, and reports whether the party should ask leader to step
+// down. An empty leader means that the check found no stall.
 func (s *stallRepair) observe(now time.Time, leader string) bool {
-	if leader != s.leader {
+	switch {
+	case leader == "":
+		s.since = time.Time{}
+	case leader != s.leader:
 		s.leader, s.since = leader, now
+		s.leaders++
+	case s.since.IsZero():
+		s.since = now
+	case now.Sub(s.since) >= time.Second<<min(s.leaders, 16):
+		s.leader = ""
+		return true
 	}
-	return leader != "" && now.Sub(s.since) >= leaderGrace
-}
-
-// backOff records an attempt and postpones the next check. Each attempt doubles the delay.
-func (s *stallRepair) backOff(now time.Time) {
-	s.leader = ""
-	s.notBefore = now.Add(repairInterval << min(s.attempts, 12))
-	s.attempts++
+	return false
 }
 
 // repairStall forces a leader change if the common stream has stopped copying this party's heads.
 // written is when the oldest missing head was written, or the zero time if none is missing. Errors
 // are not returned, because the servers resume copying by themselves, only later.
 func (r *reader) repairStall(ctx context.Context, written, now time.Time) {
-	l := r.log
+	l, s := r.log, &r.log.stall
+	if !s.mu.TryLock() { // a concurrent Tail is checking
+		return
+	}
+	defer s.mu.Unlock()
 	if written.IsZero() || now.Sub(written) < heartbeat {
-		r.stall.observe(now, "")
+		s.observe(now, "")
 		return
 	}
-	if !l.inSharedAccount() || !l.clustered.Load() || now.Before(r.stall.notBefore) || r.sub.hasPending() {
+	if !l.inSharedAccount() || !l.clustered.Load() || s.isDisabled || r.sub.hasPending() {
 		return
 	}
+	l.idleOn.Store(0) // heads may arrive unread during the requests
 	leader, err := l.stalledLeader(ctx)
-	if r.stall.observe(now, leader) {
+	if s.observe(now, leader) {
 		err = l.stepDown(ctx)
-	} else if err == nil {
-		return
 	}
-	if !transient(err) {
-		r.stall.backOff(now)
-	}
+	s.isDisabled = err != nil && !transient(err) && ctx.Err() == nil
 }
 
 // stalledLeader returns the name of the common stream's leader if it hears nothing from this

@@ -25,7 +25,8 @@ type stalledCluster struct {
 	common    jetstream.StreamInfo
 	heads     jetstream.StreamInfo // info of every member's heads stream
 	refusal   *jetstream.APIError  // answer to a step-down request; nil to accept it
-	isCured   bool                 // a new leader resumes copying after a second
+	startup   int                  // seconds until a new leader resumes copying; 0 means never
+	isLate    bool                 // a step-down request takes effect, but gets a transient error
 	isMute    bool                 // no request is answered
 	requests  int
 	stepDowns []int // seconds at which a step-down was requested
@@ -63,12 +64,12 @@ func (c *stalledCluster) answer(m *nats.Msg) {
 		return
 	case strings.HasSuffix(m.Subject, ".STEPDOWN.R"):
 		c.stepDowns = append(c.stepDowns, c.second)
-		if c.refusal == nil {
+		if c.refusal == nil || c.isLate {
 			c.common.Cluster.Leader += "'"
 		}
 		text, _ = json.Marshal(map[string]*jetstream.APIError{"error": c.refusal})
 	case strings.HasSuffix(m.Subject, ".INFO.R"):
-		if c.isCured && len(c.stepDowns) > 0 && c.second > c.stepDowns[0]+1 {
+		if c.startup > 0 && len(c.stepDowns) > 0 && c.second >= slices.Max(c.stepDowns)+c.startup {
 			c.setActive(time.Second)
 		}
 		text, _ = json.Marshal(c.common)
@@ -127,8 +128,8 @@ func TestPartyRepairsOnlyAStall(t *testing.T) {
 		change func(*stalledCluster)
 		want   []int
 	}{
-		"never heard from":      {func(*stalledCluster) {}, []int{3}},
-		"no longer heard from":  {func(c *stalledCluster) { c.setActive(4 * time.Second) }, []int{3}},
+		"never heard from":      {func(*stalledCluster) {}, []int{3, 8}},
+		"no longer heard from":  {func(c *stalledCluster) { c.setActive(4 * time.Second) }, []int{3, 8}},
 		"copying lags":          {func(c *stalledCluster) { c.setActive(time.Second) }, nil},
 		"only others are stuck": {func(c *stalledCluster) { c.common.Sources[0].Active = time.Second }, nil},
 		"the source is down":    {func(c *stalledCluster) { c.heads.Cluster.Leader = "" }, nil},
@@ -138,36 +139,49 @@ func TestPartyRepairsOnlyAStall(t *testing.T) {
 		"a refusal":             {func(c *stalledCluster) { c.refusal = &jetstream.APIError{Code: 400} }, []int{3}},
 		"no metadata leader": {
 			func(c *stalledCluster) { c.refusal = &jetstream.APIError{Code: 503, ErrorCode: codeNoQuorum} },
-			[]int{3, 4, 5},
+			[]int{3, 8},
 		},
 	} {
 		c := newStalledCluster(t)
 		c.change(func() { test.change(c) })
-		if got, _ := c.run(t, 6, c.reader(t, "a", DefaultAPIPrefix)); !slices.Equal(got, test.want) {
+		if got, _ := c.run(t, 10, c.reader(t, "a", DefaultAPIPrefix)); !slices.Equal(got, test.want) {
 			t.Errorf("%s: step-downs at %v, want %v", name, got, test.want)
 		}
 	}
 }
 
-func TestPartiesReplaceAStalledLeaderOnce(t *testing.T) {
+// All parties together cause as few leader changes as one would.
+func TestPartiesGiveEachLeaderLonger(t *testing.T) {
 	t.Parallel()
-	c := newStalledCluster(t)
-	c.change(func() { c.isCured = true })
-	var readers []*reader
-	for _, member := range stalledMembers {
-		readers = append(readers, c.reader(t, member, DefaultAPIPrefix))
-	}
-	if got, _ := c.run(t, 60, readers...); !slices.Equal(got, []int{3}) {
-		t.Errorf("step-downs at %v, want one at 3", got)
+	for startup, want := range map[int][]int{
+		1:  {3},
+		4:  {3},
+		10: {3, 7, 15},
+		0:  {3, 7, 15, 32, 64, 128, 257, 513},
+	} {
+		c := newStalledCluster(t)
+		c.change(func() { c.startup = startup })
+		var readers []*reader
+		for _, member := range stalledMembers {
+			readers = append(readers, c.reader(t, member, DefaultAPIPrefix))
+		}
+		if got, _ := c.run(t, 600, readers...); !slices.Equal(got, want) {
+			t.Errorf("a new leader needs %d s: step-downs at %v, want %v", startup, got, want)
+		}
 	}
 }
 
-func TestPartyBacksOffIfNoLeaderHelps(t *testing.T) {
+// A request that seems to fail counts too, and so does one from an earlier Tail.
+func TestPartyCountsEveryRequest(t *testing.T) {
 	t.Parallel()
 	c := newStalledCluster(t)
-	got, _ := c.run(t, 3600, c.reader(t, "a", DefaultAPIPrefix))
-	if want := []int{3, 20, 52, 114, 236, 478, 960, 1922}; !slices.Equal(got, want) {
-		t.Errorf("step-downs at %v, want %v", got, want)
+	c.change(func() { c.refusal, c.isLate = &jetstream.APIError{Code: 503}, true })
+	first := c.reader(t, "a", DefaultAPIPrefix)
+	c.run(t, 10, first)
+	first.log.idleOn.Store(1)
+	got, _ := c.run(t, 12, &reader{log: first.log, sub: first.sub})
+	if want := []int{3, 8, 9}; !slices.Equal(got, want) || first.log.Current() { // each run starts at second 0
+		t.Errorf("step-downs at %v, want %v; current: %t", got, want, first.log.Current())
 	}
 }
 
@@ -226,8 +240,8 @@ func TestHeartbeatFindsAStall(t *testing.T) {
 		r.log.underway.heads = make(map[string]time.Time)
 		test.change(r)
 		err := r.handleStatus(t.Context(), &nats.Msg{Header: nats.Header{lastHeader: {"0"}}})
-		if err != nil || r.stall.leader != test.want {
-			t.Errorf("%s: the stalled leader is %q, want %q; error %v", name, r.stall.leader, test.want, err)
+		if err != nil || r.log.stall.leader != test.want {
+			t.Errorf("%s: the stalled leader is %q, want %q; error %v", name, r.log.stall.leader, test.want, err)
 		}
 	}
 }

@@ -108,7 +108,6 @@ type reader struct {
 	tooShortSince time.Time // when the log was first found shorter than expected; zero after a sync
 
 	gap        gap
-	stall      stallRepair
 	previous   nats.SequencePair // sequence numbers of the previous delivery; zero after a reset
 	rewound    bool              // another process has moved the consumer back to messages already handled
 	leader     string            // name of the server that leads the consumer; empty outside a cluster
