@@ -2,12 +2,12 @@ package local
 
 import (
 	"context"
-	"strings"
 	"sync"
 
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/propagate"
 	"riskprop/schema"
 )
 
@@ -33,7 +33,7 @@ type turnLog struct {
 func (l turnLog) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error) error {
 	return l.Log.Tail(ctx, after, filter, record, func() error {
-		if strings.HasPrefix(l.machine.Name(), "scores.") {
+		if propagate.SendsScores(l.machine.Name()) {
 			l.turn.Lock()
 			defer l.turn.Unlock()
 		}

@@ -3,6 +3,7 @@ package propagate
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"riskprop/party"
 	"riskprop/schema"
@@ -92,6 +93,9 @@ func (s *setup) lastRounds() []string {
 func (s *setup) roundsAfter(name string) []string { return after(s.lastRounds(), name) }
 
 func after(names []string, name string) []string { return names[slices.Index(names, name)+1:] }
+
+// SendsScores reports whether the named round sends scores.
+func SendsScores(round string) bool { return strings.HasPrefix(round, "scores.") }
 
 // roundsFrom returns the names of all remaining rounds, starting with the scores round for step.
 func (s *setup) roundsFrom(step int) []string {

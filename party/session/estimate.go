@@ -38,18 +38,15 @@ func newEstimate(s Status) *Estimate {
 	return estimateScores(s, rest)
 }
 
-// isScores reports whether the named round sends scores.
-func isScores(name string) bool { return strings.HasPrefix(name, "scores.") }
-
 // estimateScores extrapolates from the mean duration of the completed score rounds.
 func estimateScores(s Status, rest []string) *Estimate {
 	e := &Estimate{RoundsLeft: len(rest)}
-	first := slices.IndexFunc(rest, isScores)
+	first := slices.IndexFunc(rest, propagate.SendsScores)
 	if first < 0 {
 		e.Note = roundsLeft(rest) + " There is no estimate for them."
 		return e
 	}
-	last := first + slices.IndexFunc(rest[first:], func(name string) bool { return !isScores(name) })
+	last := first + slices.IndexFunc(rest[first:], func(name string) bool { return !propagate.SendsScores(name) })
 	count := last - first
 	e.Note = fmt.Sprintf("Rounds of scores left: %d.", count)
 	measured := e.measure(s, func(r Round) bool {

@@ -75,7 +75,7 @@ func (s *Description) EncryptionRound(ctx context.Context, log bus.Log) (int, er
 		if !found {
 			// Members may have sent in the next round too, since an abort takes precedence over
 			// withheld parts that they have already read. So skip all rounds that must come first.
-			round += 1 + max(0, slices.IndexFunc(plan.Rest, isScores))
+			round += 1 + max(0, slices.IndexFunc(plan.Rest, propagate.SendsScores))
 		}
 		return found
 	})

@@ -29,7 +29,7 @@ type surveyedColumn struct {
 	values     []*columnValue // one for all the texts that a filter treats as equal
 	byText     map[string]*columnValue
 	isPartial  bool // the column has further values
-	isFreeText bool // only an adverse value can lead to a finding, so the others are no longer counted
+	isFreeText bool // no value can lead to a finding, so none is counted until an adverse one appears
 }
 
 // columnValue is a value of a surveyedColumn.
