@@ -37,14 +37,14 @@ func errForeign(stream string) error {
 
 // checkNames returns an error if any of streams belongs to another application. It ignores lookup
 // failures, which the caller will encounter when it uses the stream.
-func (l *Log) checkNames(ctx context.Context, streams ...string) error {
+func (o *operator) checkNames(ctx context.Context, streams ...string) error {
 	for _, name := range streams {
 		var foreign bool
-		_ = l.once(ctx, func(ctx context.Context) error {
-			s, err := l.js.Stream(ctx, name)
+		_ = o.once(ctx, func(ctx context.Context) error {
+			s, err := o.js.Stream(ctx, name)
 			foreign = err == nil && isForeign(s.CachedInfo().Config)
 			return err
-		}, l.api("STREAM.INFO."+name))
+		}, o.api("STREAM.INFO."+name))
 		if foreign {
 			return errForeign(name)
 		}

@@ -242,6 +242,9 @@ func (o *operator) repair(ctx context.Context, due map[string]int) (mended bool,
 		}
 	}
 	if changeLeader {
+		if err := o.checkNames(ctx, o.want.Name); err != nil {
+			return mended, err
+		}
 		err = o.stepDown(ctx)
 		mended = mended || err == nil
 	}

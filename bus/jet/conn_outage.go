@@ -90,8 +90,7 @@ func (u *pendingHeads) add(subject string) {
 }
 
 // oldest stops tracking the heads for which seen[subject] is true. It then returns the write time
-// of the oldest head that matches filter, or the zero time. The caller must have read to the end of
-// the log.
+// of the oldest head that matches filter, or the zero time.
 func (u *pendingHeads) oldest(filter string, seen map[string]bool) (first time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

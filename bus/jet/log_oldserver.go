@@ -120,7 +120,7 @@ func (r *reader) pollOnce(ctx context.Context) error {
 		return err
 	}
 	if r.verified && r.last == r.end {
-		r.handleDelay(ctx)
+		r.repairStall(ctx, r.recordDelay(), time.Now())
 		if r.atEnd() {
 			l.idleOn.Store(r.connection + 1)
 		}

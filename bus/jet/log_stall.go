@@ -2,6 +2,7 @@ package jet
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -13,15 +14,15 @@ import (
 // seconds, because it waits for a reply that was lost while the member's stream had no leader. A
 // new leader asks again at once. In a shared account, the member may request that change itself.
 
-// stallRepair decides when a party asks the common stream's leader to step down. The first stalled
-// leader has two seconds to recover, and each further one twice as long, whoever replaced the
-// previous one. A slow cluster or a lasting fault thus causes few changes, however many parties wait.
+// stallRepair decides when a party asks the common stream's leader to step down. The first leader
+// that the party finds stalled has two seconds to recover, and each further one twice as long,
+// whoever replaced the previous one. A slow cluster or a lasting fault thus causes few changes.
 type stallRepair struct {
 	mu         sync.Mutex
 	leader     string    // last server that was found stalled; empty after this party's request
 	since      time.Time // start of the checks that have all found leader stalled; zero if the last did not
 	leaders    int       // number of stalled leaders so far
-	isDisabled bool      // a request has failed permanently, for example because it is not permitted
+	isDisabled bool      // the server has denied a request, and would log each further one
 }
 
 // observe records the result of a check, and reports whether the party should ask leader to step
@@ -63,7 +64,7 @@ func (r *reader) repairStall(ctx context.Context, written, now time.Time) {
 	if s.observe(now, leader) {
 		err = l.stepDown(ctx)
 	}
-	s.isDisabled = err != nil && !transient(err) && ctx.Err() == nil
+	s.isDisabled = errors.Is(err, ErrDenied)
 }
 
 // stalledLeader returns the name of the common stream's leader if it hears nothing from this
@@ -75,26 +76,26 @@ func (l *Log) stalledLeader(ctx context.Context) (leader string, err error) {
 		return s.Name == name && (s.Active < 0 || s.Active > maxSilence) // negative if never heard from
 	}
 	err = l.attempt(ctx, heartbeat, func(ctx context.Context) error {
-		common, err := l.commonInfo(ctx)
-		if err != nil || common.Config.Replicas <= 1 || !hasQuorum(common) ||
-			!slices.ContainsFunc(common.Sources, isSilent) {
+		heads, err := l.js.Stream(ctx, name)
+		if err != nil || !hasQuorum(heads.CachedInfo()) {
 			return err
 		}
-		heads, err := l.js.Stream(ctx, name)
-		if err == nil && hasQuorum(heads.CachedInfo()) {
+		// Ask for the leader last, so that a request to step down rarely reaches its successor.
+		common, err := l.commonInfo(ctx)
+		if err != nil || isForeign(common.Config) || common.Config.Replicas <= 1 {
+			return err
+		}
+		if hasQuorum(common) && slices.ContainsFunc(common.Sources, isSilent) {
 			leader = common.Cluster.Leader
 		}
-		return err
+		return nil
 	}, l.api("STREAM.INFO."+l.cfg.Stream), l.api("STREAM.INFO."+name))
 	return leader, err
 }
 
-// stepDown asks the common stream's leader to step down, unless the stream belongs to another
-// application.
+// stepDown asks the common stream's leader to step down. The caller must have checked that the
+// stream does not belong to another application.
 func (l *Log) stepDown(ctx context.Context) error {
-	if err := l.checkNames(ctx, l.cfg.Stream); err != nil {
-		return err
-	}
 	call := "STREAM.LEADER.STEPDOWN." + l.cfg.Stream
 	request := func(ctx context.Context) error { return l.call(ctx, call, struct{}{}, &struct{}{}) }
 	return l.once(ctx, request, l.api(call))

@@ -136,7 +136,7 @@ func TestPartyRepairsOnlyAStall(t *testing.T) {
 		"an election":           {func(c *stalledCluster) { c.common.Cluster.Leader = "" }, nil},
 		"one replica":           {func(c *stalledCluster) { c.common.Config.Replicas = 1 }, nil},
 		"another application":   {func(c *stalledCluster) { c.common.Config.Subjects = []string{"orders.>"} }, nil},
-		"a refusal":             {func(c *stalledCluster) { c.refusal = &jetstream.APIError{Code: 400} }, []int{3}},
+		"a refusal":             {func(c *stalledCluster) { c.refusal = &jetstream.APIError{Code: 400} }, []int{3, 8}},
 		"no metadata leader": {
 			func(c *stalledCluster) { c.refusal = &jetstream.APIError{Code: 503, ErrorCode: codeNoQuorum} },
 			[]int{3, 8},
@@ -208,6 +208,7 @@ func TestWatchKeepsTheLeaderOfAForeignStream(t *testing.T) {
 	c := newStalledCluster(t)
 	c.change(func() { c.common.Config.Subjects = []string{"orders.>"} })
 	o := &operator{Log: c.reader(t, "operator", DefaultAPIPrefix).log, replicas: clusterReplicas}
+	o.want.Name = "R"
 	mended, err := o.repair(t.Context(), map[string]int{"a": 1})
 	_, isProblem := errors.AsType[*Problem](err)
 	if stepDowns, _ := c.run(t, 0); mended || !isProblem || stepDowns != nil {
@@ -242,6 +243,25 @@ func TestHeartbeatFindsAStall(t *testing.T) {
 		err := r.handleStatus(t.Context(), &nats.Msg{Header: nats.Header{lastHeader: {"0"}}})
 		if err != nil || r.log.stall.leader != test.want {
 			t.Errorf("%s: the stalled leader is %q, want %q; error %v", name, r.log.stall.leader, test.want, err)
+		}
+	}
+}
+
+// A busy log has no heartbeats, so the head's arrival must end the outage.
+func TestArrivalEndsTheOutage(t *testing.T) {
+	t.Parallel()
+	const own, other = "risk.s.p.1.all.a.head", "risk.s.p.1.all.b.head"
+	r := newStalledCluster(t).reader(t, "a", MemberAPIPrefix)
+	r.filter = bus.Heads
+	r.seen = make(map[string]bool)
+	r.own.seen = true
+	r.record = func(bus.Record) error { return nil }
+	r.log.underway.heads = map[string]time.Time{own: time.Now().Add(-2 * maxBehind)}
+	r.recordDelay()
+	for i, subject := range []string{other, own} {
+		err := r.deliver(bus.Record{Seq: uint64(i + 1), Subject: subject, Data: []byte("x")})
+		if outage, _ := r.log.Outage(); err != nil || errors.Is(outage.Err, ErrBehind) != (subject == other) {
+			t.Errorf("after %s: outage %v, error %v", subject, outage.Err, err)
 		}
 	}
 }

@@ -241,23 +241,25 @@ func (r *reader) handleStatus(ctx context.Context, m *nats.Msg) error {
 	default: // the reader is at the end of the log
 		r.end, r.rewound = last, false
 		r.markIntact(last + 1)
-		r.handleDelay(ctx)
+		r.repairStall(ctx, r.recordDelay(), time.Now())
 	}
 	return nil
 }
 
-// handleDelay records whether one of this party's heads is overdue in the common stream, and tries
-// to repair that. The reader must be at the end of the log.
-func (r *reader) handleDelay(ctx context.Context) {
+// recordDelay records whether one of this party's heads is overdue in the common stream. It returns
+// when the oldest missing head was written, or the zero time. The reader must be at the end of the
+// log, unless a head is already overdue.
+func (r *reader) recordDelay() time.Time {
 	written := r.log.underway.oldest(r.filter, r.seen)
 	if !r.own.seen {
 		written = r.begun
 	}
-	r.log.behind.Store(nil)
 	if !written.IsZero() && time.Since(written) > maxBehind {
 		r.log.behind.Store(&written)
+	} else {
+		r.log.behind.Store(nil)
 	}
-	r.repairStall(ctx, written, time.Now())
+	return written
 }
 
 // handle processes a message of the common stream, and delivers it if it is the next in sequence.
@@ -326,6 +328,9 @@ func (r *reader) deliver(next bus.Record) error {
 		return nil
 	}
 	r.seen[next.Subject] = true
+	if r.log.behind.Load() != nil {
+		r.recordDelay()
+	}
 	if next.Seq <= r.after {
 		return nil
 	}
