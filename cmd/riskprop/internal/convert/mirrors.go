@@ -86,8 +86,8 @@ func (m *mirrors) balances(kinds []kind, w *window) []int {
 	parallel.Sort(m.rows, func(a, b mirrorRow) int {
 		return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(a.day, b.day))
 	})
-	// firsts holds the earliest rows with the current hash. For each direction and value of mayReverse,
-	// two kinds suffice, since one of them differs from any row's kind.
+	// firsts holds the earliest rows with the current hash. For each direction and value of
+	// mayReverse, two kinds suffice, since one of them differs from any row's kind.
 	var firsts []mirrorRow
 	next := 0 // the first row that was not yet considered for firsts
 	for i, r := range m.rows {

@@ -44,7 +44,9 @@ func TestBalancesOfMirrors(t *testing.T) {
 		}
 		want := make([]int, len(kinds))
 		for _, row := range m.rows {
-			isMirrored := func(p mirrorRow) bool { return p.hash == row.hash && p.day <= row.day && row.mirrors(p, kinds) }
+			isMirrored := func(p mirrorRow) bool {
+				return p.hash == row.hash && p.day <= row.day && row.mirrors(p, kinds)
+			}
 			if slices.ContainsFunc(m.rows, isMirrored) {
 				want[row.kind]++
 			} else {

@@ -9,9 +9,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// xmlPart streams one of a workbook's XML files in bounded memory. Since [xml.Decoder] allocates for
-// every token, xmlPart reads simple tokens itself if they are completely buffered. The decoder reads
-// all others, including invalid input. It also reads every line break, to number its errors.
+// xmlPart streams one of a workbook's XML files in bounded memory. Since [xml.Decoder] allocates
+// for every token, xmlPart reads simple tokens itself if they are completely buffered. The decoder
+// reads all others, including invalid input. It also reads every line break, to number its errors.
 type xmlPart struct {
 	io.LimitedReader // XML input; nextElement resets the read limit
 
@@ -129,7 +129,8 @@ func (p *xmlPart) plainText() (text string) {
 	return text
 }
 
-// localName reads a name of ASCII letters and digits, and drops its prefix. It returns "" on failure.
+// localName reads a name of ASCII letters and digits, and drops its prefix. It returns "" on
+// failure.
 func (p *xmlPart) localName() (name string) {
 	start := 0
 	for i, c := range []byte(p.unread) {

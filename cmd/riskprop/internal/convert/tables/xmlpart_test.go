@@ -101,7 +101,8 @@ func FuzzXMLPart(f *testing.F) {
 }
 
 func TestSimpleXMLBypassesDecoder(t *testing.T) {
-	text := strings.Repeat(`<row r="2" x14ac:dyDescent="0.25"><c s="1"/><c><t xml:space="preserve">Jörg</t></c></row>`, 500)
+	text := strings.Repeat(`<row r="2" x14ac:dyDescent="0.25"><c s="1"/><c><t xml:space="preserve">Jörg</t></c></row>`,
+		500)
 	p := partOf(strings.NewReader(text))
 	for p.scan() == nil {
 	}
