@@ -54,13 +54,15 @@ func (l *league) step(name string, do func(*testing.T, *league)) {
 	}
 }
 
-// await watches the named month, using alice's terms, until holds returns true.
+// await watches the named month, using alice's terms, until holds returns true. It reads as the
+// auditor, because two readers with one login share a consumer and can delay each other for longer
+// than a test's grace period.
 func (l *league) await(name string, holds func(*month.Fold, month.View) bool) month.View {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), clitest.Timeout)
 	defer cancel()
-	c, log := l.connect("alice")
-	terms, err := c.Config.Invitation.Terms(name)
+	_, log := l.connect("auditor")
+	terms, err := l.config("alice").Invitation.Terms(name)
 	clitest.Check(l.t, err)
 	reader := client.NewMonthReader(terms)
 	for {
